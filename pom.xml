@@ -100,6 +100,7 @@
     <jazzer.version>0.24.0</jazzer.version>
     <snakeyaml.version>2.6</snakeyaml.version>
     <playwright.version>1.64.0</playwright.version>
+    <amqp-client.version>5.38.0</amqp-client.version>
     <axe.version>4.11.3</axe.version>
 
     <error-prone.version>2.42.0</error-prone.version>
@@ -208,6 +209,11 @@
         <groupId>com.code-intelligence</groupId>
         <artifactId>jazzer</artifactId>
         <version>${jazzer.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.rabbitmq</groupId>
+        <artifactId>amqp-client</artifactId>
+        <version>${amqp-client.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

@@ -157,6 +157,8 @@
               <includes>
                 <include>io/raftqueue/simulation/**</include>
                 <include>io/raftqueue/pages/**</include>
+                <include>io/raftqueue/benchmark/Load*</include>
+                <include>io/raftqueue/benchmark/Turns*</include>
                 <include>META-INF/services/**</include>
               </includes>
             </configuration>

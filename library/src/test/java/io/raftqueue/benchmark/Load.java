@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Keeps so many calls under way, and measures them. */
-final class Load {
+public final class Load {
     private static final int MOST_LATENCIES = 1 << 20;
 
     private static final long TELL_NANOS = 50_000_000;
@@ -35,7 +35,7 @@ final class Load {
      *
      * @param longestGapMs the longest time between two answers that followed each other
      */
-    record Figures(long calls, double perSecond, double p50Ms, double p99Ms, double longestGapMs) {
+    public record Figures(long calls, double perSecond, double p50Ms, double p99Ms, double longestGapMs) {
         /** As one line, read by {@link #parse}. */
         String line() {
             return String.format(Locale.ROOT, "%d %.1f %.3f %.3f %.3f", calls, perSecond, p50Ms, p99Ms, longestGapMs);
@@ -64,14 +64,14 @@ final class Load {
     }
 
     /** Calls {@code count} times, with {@code window} calls under way. */
-    static Figures run(int window, long count, Supplier<? extends CompletableFuture<?>> call)
+    public static Figures run(int window, long count, Supplier<? extends CompletableFuture<?>> call)
             throws InterruptedException {
         long[] left = {count};
         return run(window, () -> left[0]-- > 0, call);
     }
 
     /** Calls while {@code goOn} says so, with {@code window} calls under way. */
-    static Figures run(int window, BooleanSupplier goOn, Supplier<? extends CompletableFuture<?>> call)
+    public static Figures run(int window, BooleanSupplier goOn, Supplier<? extends CompletableFuture<?>> call)
             throws InterruptedException {
         return new Load(window).measure(goOn, call);
     }

@@ -1,0 +1,146 @@
+package io.raftqueue.server.benchmark;
+
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.MessageProperties;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/** Three nodes of RabbitMQ on loopback, with one quorum queue, and a client at the leader of that queue. */
+final class RabbitCluster implements AutoCloseable {
+    private static final String QUEUE = "benchmark";
+
+    private final Programs programs;
+    private final Connection connection;
+    private final Channel sends;
+    private final ConcurrentNavigableMap<Long, CompletableFuture<Void>> unconfirmed = new ConcurrentSkipListMap<>();
+
+    /** @param bin has {@code rabbitmq-server} and {@code epmd} */
+    RabbitCluster(Path directory, Path bin) throws IOException, TimeoutException {
+        programs = new Programs(directory);
+        try {
+            var factory = new ConnectionFactory();
+            factory.setHost("127.0.0.1");
+            factory.setPort(start(directory, bin).get(0));
+            connection = factory.newConnection();
+            sends = connection.createChannel();
+            sends.queueDeclare(
+                    QUEUE,
+                    true,
+                    false,
+                    false,
+                    Map.of("x-queue-type", "quorum", "x-queue-leader-locator", "client-local"));
+            sends.confirmSelect();
+            await("a copy of the queue on each node").until(() -> copies(directory) == 3);
+        } catch (IOException | TimeoutException | RuntimeException e) {
+            programs.close();
+            throw e;
+        }
+        sends.addConfirmListener(
+                (number, several) -> answered(number, several, send -> send.complete(null)),
+                (number, several) ->
+                        answered(number, several, send -> send.completeExceptionally(new IOException("refused"))));
+    }
+
+    /** One after the other, so that each joins the first. Returns their ports for clients. */
+    private List<Integer> start(Path directory, Path bin) throws IOException {
+        String names = Integer.toString(FreePorts.one());
+        programs.start("epmd", Map.of(), bin.resolve("epmd").toString(), "-address", "127.0.0.1", "-port", names);
+        List<Integer> ports = FreePorts.of(3);
+        for (int i = 0; i < 3; i++) {
+            int port = ports.get(i);
+            Path home = Files.createDirectory(directory.resolve("node" + i));
+            Files.writeString(home.resolve("rabbitmq.conf"), """
+                    listeners.tcp.1 = 127.0.0.1:%d
+                    distribution.listener.interface = 127.0.0.1
+                    cluster_formation.peer_discovery_backend = classic_config
+                    cluster_formation.classic_config.nodes.1 = node0@localhost
+                    """.formatted(port));
+            programs.start(
+                    "node" + i,
+                    Map.of(
+                            "PATH", bin + ":" + System.getenv("PATH"),
+                            "HOME", directory.toString(),
+                            "ERL_EPMD_PORT", names,
+                            "ERL_EPMD_ADDRESS", "127.0.0.1",
+                            "RABBITMQ_NODENAME", "node" + i + "@localhost",
+                            "RABBITMQ_DIST_PORT", Integer.toString(FreePorts.one()),
+                            "RABBITMQ_CONFIG_FILE", home.resolve("rabbitmq.conf").toString(),
+                            "RABBITMQ_ENABLED_PLUGINS_FILE", home.resolve("plugins").toString(),
+                            "RABBITMQ_MNESIA_BASE", home.toString(),
+                            "RABBITMQ_LOG_BASE", home.toString()),
+                    bin.resolve("rabbitmq-server").toString());
+            await("RabbitMQ at port " + port)
+                    .atMost(Duration.ofMinutes(2))
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .untilAsserted(() -> new Socket("127.0.0.1", port).close());
+        }
+        return ports;
+    }
+
+    /** Each has a directory that is named after the virtual host and the queue. */
+    private static long copies(Path directory) throws IOException {
+        try (var found = Files.find(directory, 5, (file, is) -> file.getFileName().toString().startsWith("2F_BEN"))) {
+            return found.count();
+        }
+    }
+
+    private void answered(long number, boolean several, Consumer<CompletableFuture<Void>> tell) {
+        var answered = unconfirmed.subMap(several ? 0 : number, true, number, true);
+        for (var send = answered.pollFirstEntry(); send != null; send = answered.pollFirstEntry()) {
+            tell.accept(send.getValue());
+        }
+    }
+
+    String version() {
+        return String.valueOf(connection.getServerProperties().get("version"));
+    }
+
+    /** Completes when the message is confirmed. For one thread. */
+    CompletableFuture<Void> send(byte[] payload) {
+        var confirmed = new CompletableFuture<Void>();
+        unconfirmed.put(sends.getNextPublishSeqNo(), confirmed);
+        try {
+            sends.basicPublish("", QUEUE, MessageProperties.MINIMAL_PERSISTENT_BASIC, payload);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return confirmed;
+    }
+
+    /** Acknowledges each message by itself, with so many unacknowledged at most, until the result is closed. */
+    AutoCloseable consume(int atOnce, Runnable handler) throws IOException {
+        Channel channel = connection.createChannel();
+        channel.basicQos(atOnce);
+        channel.basicConsume(
+                QUEUE,
+                false,
+                (consumer, message) -> {
+                    channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
+                    handler.run();
+                },
+                consumer -> {});
+        return channel;
+    }
+
+    @Override
+    public void close() {
+        connection.abort();
+        programs.close();
+    }
+}

@@ -1,0 +1,58 @@
+package io.raftqueue.server.benchmark;
+
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.NodeProcess;
+import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Three nodes as the script {@code queue} starts them. {@code -Dbenchmark.script=FILE} takes that of another checkout. */
+final class ShippedCluster implements AutoCloseable {
+    private static final String SCRIPT =
+            Path.of(System.getProperty("benchmark.script", "queue")).toAbsolutePath().toString();
+
+    private final Programs programs;
+    private final List<HostPort> http = new ArrayList<>();
+    private final NodeClient client = new NodeClient(NodeProcess.SOON);
+
+    ShippedCluster(Path directory) throws IOException {
+        programs = new Programs(directory);
+        String members = IntStream.range(0, 3)
+                .mapToObj(i -> "node" + i + "=localhost:" + FreePorts.one())
+                .collect(Collectors.joining(","));
+        for (int i = 0; i < 3; i++) {
+            http.add(new HostPort("localhost", FreePorts.one()));
+            programs.start(
+                    "node" + i, Map.of(), SCRIPT, "-id=node" + i, "-members=" + members, "-haddr=" + http.get(i));
+        }
+    }
+
+    /** The HTTP address of the leader, when all nodes are ready. */
+    HostPort leader() throws IOException, InterruptedException {
+        for (HostPort node : http) {
+            await().atMost(NodeProcess.SOON)
+                    .pollInterval(Duration.ofMillis(100))
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .until(() -> client.get(node, "/readyz").status() == 200);
+        }
+        String leader = client.get(http.get(0), "/stats")
+                .json()
+                .path("leader_http_address")
+                .asText();
+        return HostPort.parse(leader, HostPort.Use.TO_REACH);
+    }
+
+    @Override
+    public void close() {
+        programs.close();
+    }
+}
