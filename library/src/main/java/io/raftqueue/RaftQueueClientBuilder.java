@@ -3,10 +3,8 @@ package io.raftqueue;
 import io.raftqueue.internal.node.ConnectedClient;
 import io.raftqueue.internal.remote.ServerAddresses;
 import io.raftqueue.internal.tls.ClientTrust;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class RaftQueueClientBuilder {
     private static final int LARGEST_BATCH = 16 << 20;
 
-    private @Nullable List<URI> servers;
+    private @Nullable ServerAddresses servers;
     private @Nullable Tls tls;
     private @Nullable Supplier<@Nullable String> token;
     private @Nullable Duration timeout;
@@ -84,15 +82,14 @@ public final class RaftQueueClientBuilder {
             throw new IllegalStateException(
                     "to is not set: say where the cluster is, .to(\"http://queue1:3000\", \"http://queue2:3000\")");
         }
-        boolean encrypted = servers.get(0).getScheme().equals("https");
-        if (tls != null && !encrypted) {
+        if (tls != null && !servers.https()) {
             throw new IllegalStateException(
                     "tls is set, and the servers have http addresses: begin them with https://");
         }
         Supplier<@Nullable String> shown = token == null ? () -> null : token;
         var client = new ConnectedClient(
-                servers,
-                encrypted ? ClientTrust.context(tls) : ClientTrust.nobody(),
+                servers.all(),
+                servers.https() ? ClientTrust.context(tls) : null,
                 shown,
                 timeout == null ? Duration.ofSeconds(10) : timeout,
                 maxMessageBytes == null ? 1 << 20 : maxMessageBytes,

@@ -7,7 +7,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.remote.RemoteReplica;
-import java.net.URI;
+import io.raftqueue.internal.text.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,11 +26,11 @@ public final class ConnectedClient implements RaftQueueClient {
     /**
      * See {@link io.raftqueue.RaftQueueClientBuilder}.
      *
-     * @param tls used for https
+     * @param tls null for plain HTTP
      */
     public ConnectedClient(
-            List<URI> servers,
-            SSLContext tls,
+            List<HostPort> servers,
+            @Nullable SSLContext tls,
             Supplier<@Nullable String> token,
             Duration deadline,
             int maxMessageBytes,

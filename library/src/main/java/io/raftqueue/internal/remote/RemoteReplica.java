@@ -20,7 +20,7 @@ import io.raftqueue.internal.replica.Call;
 import io.raftqueue.internal.replica.DaemonThreads;
 import io.raftqueue.internal.replica.OpenCalls;
 import io.raftqueue.internal.replica.Replica;
-import java.net.URI;
+import io.raftqueue.internal.text.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -75,12 +75,15 @@ public final class RemoteReplica implements Replica {
      *
      * @param name of this client, for its threads and for people
      * @param deadline for calls that have none
-     * @param servers each with the path of the route for clients
-     * @param tls used for https
+     * @param tls null for plain HTTP
      * @param token called for each request; null for none
      */
     public RemoteReplica(
-            String name, Duration deadline, List<URI> servers, SSLContext tls, Supplier<@Nullable String> token) {
+            String name,
+            Duration deadline,
+            List<HostPort> servers,
+            @Nullable SSLContext tls,
+            Supplier<@Nullable String> token) {
         this.name = name;
         this.deadline = deadline;
         // After closing it drops its tasks: nobody waits for them.
@@ -89,7 +92,7 @@ public final class RemoteReplica implements Replica {
         timer.setRemoveOnCancelPolicy(true);
         this.calls = new OpenCalls(name, heap);
         this.servers = new Servers("raftqueue-" + name, servers, tls, token, timer);
-        this.requests = new RequestLine(this.servers, calls, timer, queues::figures, told -> {
+        this.requests = new RequestLine(this.servers, calls, queues::figures, told -> {
             bodies.received(told.answer());
             note(told);
         });
@@ -99,6 +102,9 @@ public final class RemoteReplica implements Replica {
                 TICK_MILLIS,
                 TICK_MILLIS,
                 TimeUnit.MILLISECONDS);
+        DaemonThreads.named("raftqueue-" + name + "-requests")
+                .newThread(requests::run)
+                .start();
     }
 
     private void note(Told told) {
@@ -127,10 +133,9 @@ public final class RemoteReplica implements Replica {
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
         var call = new RequestLine.Asked(command, late, deadlineNanos);
-        if (closed) {
+        if (calls.enter(call) && !requests.add(call)) {
+            calls.left(call);
             call.fail(ended());
-        } else if (calls.enter(call)) {
-            requests.add(call);
         }
         return call.caller;
     }

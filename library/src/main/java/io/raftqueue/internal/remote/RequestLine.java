@@ -9,6 +9,7 @@ import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.Servers.Told;
 import io.raftqueue.internal.replica.Call;
+import io.raftqueue.internal.replica.DaemonThreads;
 import io.raftqueue.internal.replica.OpenCalls;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -16,9 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -27,16 +28,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The commands of this client's callers, in their order. All that wait travel in one request, and the next one begins when it is
  * answered. A request is sent again until then, under its number: so the state applies it once.
+ *
+ * <p>One thread of its own sends the requests and tells the callers, without a lock: they add calls while they hold theirs.
  */
 final class RequestLine {
     private static final int MOST_BYTES = 1 << 20;
 
-    /**
-     * How long the next request waits for callers whose last call was just answered: a request costs far more than a command.
-     */
-    private static final long GATHER_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
-
-    private static final long GLANCE_NANOS = TimeUnit.MICROSECONDS.toNanos(20);
+    private static final long LONGEST_GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** The call of a command. */
     static final class Asked extends Call<Result> {
@@ -45,11 +43,15 @@ final class RequestLine {
         private final transient Command command;
 
         Asked(Command command, Consumer<@Nullable Result> late, long deadline) {
+            this(command, CommandCodec.encodedSize(command), late, deadline);
+        }
+
+        private Asked(Command command, int size, Consumer<@Nullable Result> late, long deadline) {
             super(
                     new CompletableFuture<>(),
                     late,
-                    CommandCodec.encodedSize(command),
-                    command.bodies() > 0 ? CommandCodec.encodedSize(command) : 0,
+                    size,
+                    command.bodies() > 0 ? size : 0,
                     true,
                     deadline,
                     System.nanoTime());
@@ -59,21 +61,33 @@ final class RequestLine {
 
     private final Servers servers;
     private final OpenCalls calls;
-    private final ScheduledExecutorService timer;
     private final Function<String, @Nullable QueueFigures> figures;
     private final Consumer<Told> onAnswer;
-    private final ArrayDeque<Asked> waiting = new ArrayDeque<>();
-    private long session = newSession();
-    private long request;
-    private boolean underWay;
 
-    /** How many requests in a row no server could apply. Belongs to the thread that has {@link #underWay}. */
-    private int troubles;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition enough = lock.newCondition();
+    private final Condition quiet = lock.newCondition();
+    private final ArrayDeque<Asked> waiting = new ArrayDeque<>();
+
+    /** For how many calls the thread waits. */
+    private int expected = 1;
+
+    /** Whether the thread has calls that are not answered. */
+    private boolean underWay;
 
     private volatile boolean closed;
 
+    // The fields from here on belong to the thread.
+    private long session = newSession();
+    private long request;
+
+    /** How many requests in a row no server could apply. */
+    private int troubles;
+
+    private long gatherUntil;
+
     /**
-     * The line of one client.
+     * The line of one client. Nothing is sent before a thread calls {@link #run}.
      *
      * @param figures of a queue, as they are known
      * @param onAnswer receives each answer before the callers do
@@ -81,11 +95,9 @@ final class RequestLine {
     RequestLine(
             Servers servers,
             OpenCalls calls,
-            ScheduledExecutorService timer,
             Function<String, @Nullable QueueFigures> figures,
             Consumer<Told> onAnswer) {
         this.servers = servers;
-        this.timer = timer;
         this.calls = calls;
         this.figures = figures;
         this.onAnswer = onAnswer;
@@ -95,49 +107,96 @@ final class RequestLine {
         return 1 + (new SecureRandom().nextLong() >>> 2);
     }
 
-    /** Adds a call that {@link #calls} has entered. */
-    void add(Asked call) {
-        synchronized (this) {
+    /** Adds a call that {@link #calls} has entered; false if the line is closed. Never blocks, and tells no caller. */
+    boolean add(Asked call) {
+        lock.lock();
+        try {
+            if (closed) {
+                return false;
+            }
             call.advance(Call.Stage.HANDED_IN, Call.Stage.WAITING);
             waiting.add(call);
-            if (underWay) {
-                return;
+            if (waiting.size() == expected) {
+                enough.signal();
+            }
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Sends one request after the other, until the line is closed. */
+    void run() {
+        Runnable one = DaemonThreads.repeatable(this::sendNext);
+        while (!closed) {
+            one.run();
+        }
+    }
+
+    private void sendNext() {
+        List<Asked> packed = next();
+        packed.forEach(calls::left);
+        packed.removeIf(call -> !call.begin());
+        if (packed.isEmpty()) {
+            return;
+        }
+        long began = System.nanoTime();
+        Told told;
+        try {
+            told = apply(packed);
+        } catch (Servers.NotNow e) {
+            back(packed);
+            return;
+        } catch (RuntimeException | Error e) {
+            packed.forEach(call -> call.fail(failure(e)));
+            return;
+        }
+        troubles = 0;
+        expect(packed.size(), System.nanoTime() - began);
+        onAnswer.accept(told);
+        answered(packed, told);
+    }
+
+    /**
+     * A request costs far more than a command, and callers that get an answer often call again. So the next request waits for
+     * them, for half the time of the last one at most. Else they would take turns with those who wait already.
+     */
+    private void expect(int answered, long tookNanos) {
+        gatherUntil = System.nanoTime() + Math.min(LONGEST_GATHER_NANOS, tookNanos / 2);
+        lock.lock();
+        try {
+            expected = Math.min(ClientCommand.MOST, waiting.size() + answered);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Waits for the calls of the next request; none if the line is closed. */
+    private List<Asked> next() {
+        lock.lock();
+        try {
+            underWay = false;
+            if (waiting.isEmpty()) {
+                quiet.signalAll();
+            }
+            for (long left = gatherUntil - System.nanoTime(); left > 0 && waiting.size() < expected && !closed; ) {
+                left = enough.awaitNanos(left);
+            }
+            expected = 1;
+            while (waiting.isEmpty() && !closed) {
+                enough.await();
             }
             underWay = true;
+            return pack();
+        } catch (InterruptedException e) {
+            return new ArrayList<>(); // others wait for this thread, so only close() ends it
+        } finally {
+            lock.unlock();
         }
-        sendNext(0);
     }
 
-    /** Sends what waits, if there is anything. Only one thread at a time is here: the one that set {@link #underWay}. */
-    private void sendNext(int before) {
-        gather(before);
+    private List<Asked> pack() {
         List<Asked> packed = new ArrayList<>();
-        long number;
-        synchronized (this) {
-            pack(packed);
-            if (packed.isEmpty()) {
-                underWay = false;
-                notifyAll();
-                return;
-            }
-            number = ++request;
-        }
-        send(packed, session, number);
-    }
-
-    private void gather(int before) {
-        long end = System.nanoTime() + GATHER_NANOS;
-        while (before > 1 && System.nanoTime() - end < 0) {
-            synchronized (this) {
-                if (waiting.size() >= before) {
-                    return;
-                }
-            }
-            LockSupport.parkNanos(this, GLANCE_NANOS);
-        }
-    }
-
-    private void pack(List<Asked> packed) {
         int bytes = 0;
         long answer = 0;
         while (!waiting.isEmpty() && packed.size() < ClientCommand.MOST) {
@@ -146,46 +205,34 @@ final class RequestLine {
             if (!packed.isEmpty() && (bytes + call.size > MOST_BYTES || answer > ClientService.MOST_RECEIVED)) {
                 break;
             }
+            packed.add(call);
             waiting.remove();
-            calls.left(call);
-            if (call.begin()) {
-                packed.add(call);
-                bytes += call.size;
+            bytes += call.size;
+        }
+        return packed;
+    }
+
+    private Told apply(List<Asked> packed) {
+        List<Command> commands = packed.stream().map(call -> call.command).toList();
+        var batch = new CommandBatch(CommandCodec.level(commands), new UUID(0, 0), 0, 1, commands);
+        while (true) {
+            Told told = servers.askNow(new ClientRequest.Apply(session, ++request, batch), 0, () -> !closed);
+            if (!isForgotten(told)) {
+                return told;
+            }
+            session = newSession();
+            request = 0;
+            if (told.tries() > 1) { // else it was surely not applied: it came once, and was refused
+                return told;
             }
         }
     }
 
-    private void send(List<Asked> packed, long toSession, long number) {
-        List<Command> commands = packed.stream().map(call -> call.command).toList();
-        var batch = new CommandBatch(CommandCodec.level(commands), new UUID(0, 0), 0, 1, commands);
-        var unused = servers.ask(new ClientRequest.Apply(toSession, number, batch), 0, () -> !closed)
-                .whenComplete((told, failure) -> {
-                    if (failure == null && isForgotten(told) && told.tries() == 1) {
-                        send(packed, begin(), 1); // surely not applied: it came once, and was refused
-                        return;
-                    }
-                    if (failure instanceof Servers.NotNow) {
-                        back(packed);
-                        return;
-                    }
-                    troubles = 0;
-                    try {
-                        if (failure == null) {
-                            onAnswer.accept(told);
-                            answered(packed, told);
-                        } else {
-                            packed.forEach(call -> call.fail(failure(failure)));
-                        }
-                    } finally {
-                        sendNext(packed.size());
-                    }
-                });
-    }
-
     /** Surely none of them was applied: they wait again, before all others. */
     private void back(List<Asked> packed) {
-        synchronized (this) {
-            request--;
+        request--;
+        lock.lock();
+        try {
             for (int i = packed.size() - 1; i >= 0; i--) {
                 Asked call = packed.get(i);
                 if (call.advance(Call.Stage.UNDER_WAY, Call.Stage.WAITING)) {
@@ -193,19 +240,14 @@ final class RequestLine {
                     waiting.addFirst(call);
                 }
             }
+        } finally {
+            lock.unlock();
         }
         // The next server is asked at once. If none can serve, they get some time.
         troubles++;
-        long pause =
-                troubles % servers.count() != 0 ? 0 : Math.min(500, 10L << Math.min(6, troubles / servers.count()));
-        var unused = timer.schedule(() -> sendNext(0), pause, TimeUnit.MILLISECONDS);
-    }
-
-    /** Begins another session, whose first request is about to be sent. */
-    private synchronized long begin() {
-        session = newSession();
-        request = 1;
-        return session;
+        if (troubles % servers.count() == 0) {
+            servers.pause(Math.min(500, 10L << Math.min(6, troubles / servers.count())));
+        }
     }
 
     private static RuntimeException failure(Throwable failure) {
@@ -223,12 +265,6 @@ final class RequestLine {
     }
 
     private void answered(List<Asked> packed, Told told) {
-        if (isForgotten(told)) {
-            synchronized (this) {
-                session = newSession();
-                request = 0;
-            }
-        }
         for (int i = 0; i < packed.size(); i++) {
             Asked call = packed.get(i);
             ClientFailure refusal = told.answer().failures().get(i);
@@ -256,26 +292,30 @@ final class RequestLine {
      * Waits until everything is answered, but no longer than this. Then nothing more is sent, and what was not begun fails.
      */
     void close(long nanos, Supplier<? extends RuntimeException> notApplied) {
-        long end = System.nanoTime() + nanos;
-        boolean interrupted = false;
-        synchronized (this) {
-            while (underWay && System.nanoTime() - end < 0) {
-                try {
-                    TimeUnit.NANOSECONDS.timedWait(this, Math.max(1, end - System.nanoTime()));
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                    break;
+        for (Asked call : finish(nanos)) {
+            calls.left(call);
+            call.end(Call.Stage.WAITING, notApplied.get());
+        }
+    }
+
+    /** Returns the calls that still wait. */
+    private List<Asked> finish(long nanos) {
+        lock.lock();
+        try {
+            try {
+                for (long left = nanos; left > 0 && (underWay || !waiting.isEmpty()); ) {
+                    left = quiet.awaitNanos(left);
                 }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
             }
             closed = true;
-            waiting.forEach(call -> {
-                calls.left(call);
-                call.end(Call.Stage.WAITING, notApplied.get());
-            });
+            enough.signal();
+            List<Asked> unsent = List.copyOf(waiting);
             waiting.clear();
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+            return unsent;
+        } finally {
+            lock.unlock();
         }
     }
 }

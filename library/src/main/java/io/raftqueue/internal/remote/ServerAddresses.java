@@ -1,26 +1,23 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.text.HostPort;
-import java.net.URI;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
-/** The addresses of servers as people write them. */
-public final class ServerAddresses {
-    private static final String PATH = "/client";
-
-    private ServerAddresses() {}
-
+/** The addresses of servers, and how they are spoken to. */
+public record ServerAddresses(List<HostPort> all, boolean https) {
     /**
      * Reads {@code http://host:port}, {@code https://host:port} or {@code host:port}, which means http; also several in one text,
      * with commas or blanks between them, as a variable has them.
      *
-     * @return with the path of the route for clients
      * @throws IllegalArgumentException that says what is wrong, and how to write it
      */
-    public static List<URI> parse(List<String> servers) {
-        List<URI> parsed = new ArrayList<>();
+    public static ServerAddresses parse(List<String> servers) {
+        List<HostPort> parsed = new ArrayList<>();
+        Set<String> schemes = new HashSet<>();
         for (String several : servers) {
             if (several == null) {
                 throw new IllegalArgumentException(
@@ -28,34 +25,32 @@ public final class ServerAddresses {
             }
             for (String each : several.split("[,;\\s]+", -1)) {
                 if (!each.isEmpty()) {
-                    parsed.add(one(each));
+                    schemes.add(scheme(each));
+                    parsed.add(address(each));
                 }
             }
         }
         if (parsed.isEmpty()) {
             throw new IllegalArgumentException("there is no server: give at least one, such as http://localhost:3000");
         }
-        if (parsed.stream().map(URI::getScheme).distinct().count() > 1) {
+        if (schemes.size() > 1) {
             throw new IllegalArgumentException(
                     "some servers have https and some http: a client speaks one of the two with all of them");
         }
-        return List.copyOf(parsed);
+        return new ServerAddresses(List.copyOf(parsed), schemes.contains("https"));
     }
 
-    private static URI one(String server) {
-        int scheme = server.indexOf("://");
-        String name = scheme < 0 ? "http" : server.substring(0, scheme).toLowerCase(Locale.ROOT);
-        String address = server.substring(scheme < 0 ? 0 : scheme + 3).replaceFirst("/+$", "");
+    private static String scheme(String server) {
+        int end = server.indexOf("://");
+        String name = end < 0 ? "http" : server.substring(0, end).toLowerCase(Locale.ROOT);
         if (!name.equals("http") && !name.equals("https")) {
             throw new IllegalArgumentException("server \"" + server + "\" begins with neither http:// nor https://");
         }
-        HostPort parsed = HostPort.parse("server", address, HostPort.Use.TO_REACH);
-        URI uri = URI.create(name + "://" + parsed + PATH);
-        if (uri.getHost() == null) {
-            throw new IllegalArgumentException(
-                    "server \"" + server + "\" has a host that Java's HTTP client does not take,"
-                            + " as with an underscore: give its IP address");
-        }
-        return uri;
+        return name;
+    }
+
+    private static HostPort address(String server) {
+        String bare = server.replaceFirst("^\\w+://", "").replaceFirst("/+$", "");
+        return HostPort.parse("server", bare, HostPort.Use.TO_REACH);
     }
 }

@@ -13,7 +13,8 @@
  *       {@code Bodies} keeps messages until they are read; {@code Servers} asks one server after the other.
  * </ul>
  *
- * <p>Threads: those of the JDK's HTTP client bring the answers and complete the callers. Users' code never runs on them.
+ * <p>Threads: that of the {@code RequestLine}, and one for each other request under way, bring the answers and complete the
+ * callers. Of users' code, only the supplier of the token runs on them.
  *
  * <p>Invariants: a command is applied once, however often it is sent, and through whichever servers ({@code
  * ClientThroughTroubleTest}); a client behaves as a member does ({@code LeasesTest}, {@code WorkerTest}).

@@ -15,17 +15,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClientTrust {
     private ClientTrust() {}
 
-    /** For a client that speaks without TLS. Otherwise Java reads all CAs that it knows, which takes longer than a request. */
-    public static SSLContext nobody() {
-        try {
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[0], null);
-            return context;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM has no TLS, which every Java platform must have", e);
-        }
-    }
-
     /**
      * The context of a client.
      *

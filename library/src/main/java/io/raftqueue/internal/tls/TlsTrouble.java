@@ -5,6 +5,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.util.Locale;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
 /** Says in plain words why a server was not reached by https, and what to do. */
@@ -39,6 +40,11 @@ public final class TlsTrouble {
             return "it speaks plain HTTP and not https: " + plain;
         }
         return "no https connection: " + message;
+    }
+
+    /** Whether TLS is why a request failed. */
+    public static boolean isCause(Throwable failure) {
+        return failure instanceof SSLException || failure.getCause() instanceof SSLException;
     }
 
     /** Whether the connection failed before a request was sent. */

@@ -1,0 +1,106 @@
+package io.raftqueue.internal.httpclient;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ProtocolException;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The status line and the headers of an answer.
+ *
+ * @param keepsAlive whether the connection takes another request
+ * @param headers by their names in lower case
+ */
+record AnswerHead(int status, boolean keepsAlive, Map<String, String> headers) {
+    private static final int LONGEST_LINE = 64 << 10;
+    private static final int MOST_HEADERS = 200;
+    private static final String VERSION = "HTTP/1.";
+
+    /** Reads no further than its end, and passes over interim answers. */
+    static AnswerHead read(InputStream in) throws IOException {
+        while (true) {
+            for (int i = 0; i < VERSION.length(); i++) { // at once: what is no HTTP may never end its line
+                if (next(in) != VERSION.charAt(i)) {
+                    throw new ProtocolException("the answer does not begin with " + VERSION);
+                }
+            }
+            String first = line(in);
+            int status = (int) number(first.length() < 5 ? "" : first.substring(2, 5), 10);
+            Map<String, String> headers = fields(in);
+            if (status >= 200) {
+                boolean closes = has(headers, "connection", "close");
+                return new AnswerHead(status, first.startsWith("1") && !closes, headers);
+            }
+        }
+    }
+
+    private static boolean has(Map<String, String> headers, String name, String word) {
+        return headers.getOrDefault(name, "").toLowerCase(Locale.ROOT).contains(word);
+    }
+
+    boolean isChunked() {
+        return has(headers, "transfer-encoding", "chunked");
+    }
+
+    /** Of a body that is not chunked; -1 if it ends with the connection. */
+    long length() throws ProtocolException {
+        String length = headers.get("content-length");
+        return status == 204 || status == 304 ? 0 : length == null ? -1 : number(length, 10);
+    }
+
+    /** Headers or trailers, up to the empty line. */
+    static Map<String, String> fields(InputStream in) throws IOException {
+        Map<String, String> fields = new HashMap<>();
+        for (int count = 0; count <= MOST_HEADERS; count++) {
+            String line = line(in);
+            if (line.isEmpty()) {
+                return fields;
+            }
+            int colon = line.indexOf(':');
+            String name = line.substring(0, Math.max(0, colon)).toLowerCase(Locale.ROOT);
+            String value = line.substring(colon + 1).strip();
+            String before = fields.get(name);
+            fields.put(name, before == null || before.equals(value) ? value : before + "," + value);
+        }
+        throw new ProtocolException("the answer has more than " + MOST_HEADERS + " headers");
+    }
+
+    static String line(InputStream in) throws IOException {
+        var line = new StringBuilder();
+        for (int c = next(in), read = 0; c != '\n'; c = next(in)) {
+            if (read++ == LONGEST_LINE) {
+                throw new ProtocolException("a line of the answer has more than " + LONGEST_LINE + " bytes");
+            } else if (c != '\r') {
+                line.append((char) c);
+            }
+        }
+        return line.toString();
+    }
+
+    private static int next(InputStream in) throws IOException {
+        int c = in.read();
+        if (c < 0) {
+            throw endedEarly();
+        }
+        return c;
+    }
+
+    static EOFException endedEarly() {
+        return new EOFException("the connection ended before the answer did");
+    }
+
+    static long number(String text, int radix) throws ProtocolException {
+        try {
+            long number = Long.parseLong(text, radix);
+            if (number >= 0) {
+                return number;
+            }
+        } catch (NumberFormatException e) {
+            // as a negative one
+        }
+        throw new ProtocolException("a status or a length in the answer is no number");
+    }
+}

@@ -1,0 +1,154 @@
+package io.raftqueue.internal.httpclient;
+
+import io.raftqueue.internal.text.HostPort;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.util.Deque;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** The connections to one server: one for each request under way, and kept for the next. Thread-safe. */
+public final class ConnectionPool implements AutoCloseable {
+    /** Shorter than nodes, load balancers and firewalls keep a connection that is not used. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private record Idle(ServerConnection connection, long since) {}
+
+    private final HostPort server;
+    private final @Nullable SSLContext tls;
+    private final ScheduledExecutorService timer;
+    private final Set<ServerConnection> open = ConcurrentHashMap.newKeySet();
+
+    /** The newest first, so that the others get old. */
+    private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
+
+    private final AtomicBoolean watched = new AtomicBoolean();
+    private final AtomicInteger failedConnects = new AtomicInteger();
+    private volatile boolean closed;
+
+    /**
+     * Connects when it is used.
+     *
+     * @param tls null for plain HTTP
+     * @param timer ends requests and idle connections; it should forget tasks that are cancelled
+     */
+    public ConnectionPool(HostPort server, @Nullable SSLContext tls, ScheduledExecutorService timer) {
+        this.server = server;
+        this.tls = tls;
+        this.timer = timer;
+    }
+
+    public HostPort server() {
+        return server;
+    }
+
+    /**
+     * Sends a request once, and waits for the head of its answer. An interrupt ends the connection.
+     *
+     * @param silenceMillis for how long the server may send nothing
+     * @param wholeMillis for how long all of it may take, with the body of the answer
+     * @throws NotSentException if the server surely has nothing of it
+     * @throws SocketTimeoutException if one of the times is over
+     */
+    public HttpAnswer send(HttpRequest request, int silenceMillis, long wholeMillis) throws IOException {
+        ServerConnection kept = reusable();
+        ServerConnection connection = kept == null ? unconnected() : kept;
+        Future<?> deadline = timer.schedule(connection::timeOut, wholeMillis, TimeUnit.MILLISECONDS);
+        HttpAnswer answer = null;
+        try {
+            connection.allowSilence(silenceMillis);
+            if (kept == null) {
+                connect(connection);
+            }
+            answer = new HttpAnswer(this, connection, connection.exchange(request), deadline);
+            return answer;
+        } catch (NotSentException e) {
+            throw e;
+        } catch (IOException e) {
+            throw connection.explained(e);
+        } finally {
+            if (answer == null) {
+                deadline.cancel(false);
+                discard(connection);
+            }
+        }
+    }
+
+    private @Nullable ServerConnection reusable() {
+        for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
+            if (next.connection().isQuiet()) {
+                return next.connection();
+            }
+            discard(next.connection());
+        }
+        return null;
+    }
+
+    private ServerConnection unconnected() throws NotSentException {
+        try {
+            var connection = new ServerConnection(server);
+            open.add(connection);
+            return connection;
+        } catch (IOException noDescriptor) {
+            throw new NotSentException(noDescriptor);
+        }
+    }
+
+    private void connect(ServerConnection connection) throws NotSentException {
+        try {
+            if (closed) { // else close() finds it
+                throw new IOException("the client is closed");
+            }
+            connection.open(tls, failedConnects.get());
+        } catch (IOException | RuntimeException e) {
+            failedConnects.incrementAndGet();
+            throw new NotSentException(e instanceof IOException failure ? connection.explained(failure) : e);
+        }
+    }
+
+    void release(ServerConnection connection, boolean reusable) {
+        if (reusable) {
+            idle.addFirst(new Idle(connection, System.nanoTime()));
+            watchIdle();
+        } else {
+            discard(connection);
+        }
+    }
+
+    /** Only while there are some: then a pool that nobody closes is collected. */
+    private void watchIdle() {
+        if (!idle.isEmpty() && !watched.getAndSet(true)) {
+            var unused = timer.schedule(this::closeIdle, IDLE_NANOS / 6, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void closeIdle() {
+        for (Idle each : idle) {
+            if (System.nanoTime() - each.since() > IDLE_NANOS && idle.remove(each)) {
+                discard(each.connection());
+            }
+        }
+        watched.set(false);
+        watchIdle();
+    }
+
+    private void discard(ServerConnection connection) {
+        connection.close();
+        open.remove(connection);
+    }
+
+    /** Requests that are under way fail. */
+    @Override
+    public void close() {
+        closed = true;
+        open.forEach(this::discard);
+    }
+}

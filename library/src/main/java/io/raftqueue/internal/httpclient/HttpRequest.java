@@ -1,0 +1,44 @@
+package io.raftqueue.internal.httpclient;
+
+import java.util.List;
+
+/**
+ * A request to a server.
+ *
+ * @param target the path with its query, percent-encoded
+ * @param headers names and values in turns, in printable ASCII
+ */
+@SuppressWarnings("ArrayRecordComponent") // nobody compares them
+public record HttpRequest(String method, String target, List<String> headers, byte[] body) {
+    public HttpRequest {
+        check(target, '!');
+        headers.forEach(each -> check(each, ' '));
+    }
+
+    /** The text stays out of the exception: it may be a token. */
+    private static void check(String text, char lowest) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < lowest || text.charAt(i) > '~') {
+                throw new IllegalArgumentException("a path or a header has a character that HTTP does not allow there");
+            }
+        }
+    }
+
+    /** @param prefix of the target: a proxy needs the scheme and the server there */
+    String head(String prefix, String host) {
+        var head = new StringBuilder(method).append(' ').append(prefix).append(target);
+        head.append(" HTTP/1.1\r\nHost: ").append(host).append("\r\nUser-Agent: raftqueue\r\n");
+        for (int i = 0; i < headers.size(); i += 2) {
+            head.append(headers.get(i)).append(": ").append(headers.get(i + 1)).append("\r\n");
+        }
+        if (body.length > 0 || method.equals("POST") || method.equals("PUT")) {
+            head.append("Content-Length: ").append(body.length).append("\r\n");
+        }
+        return head.append("\r\n").toString();
+    }
+
+    @Override
+    public String toString() {
+        return method + " " + target;
+    }
+}

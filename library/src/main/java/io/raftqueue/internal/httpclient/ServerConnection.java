@@ -1,0 +1,173 @@
+package io.raftqueue.internal.httpclient;
+
+import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.HostPort;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+
+/** One connection to a server, through Java's HTTP proxy if there is one. One thread uses it at a time; any may close it. */
+final class ServerConnection {
+    private static final int CONNECT_MILLIS = 2_000;
+    private static final int BUFFER_BYTES = 16 << 10;
+
+    /** The JDK copies what is written into native memory, and each thread keeps that. */
+    private static final int PIECE_BYTES = 128 << 10;
+
+    private final HostPort server;
+    private final SocketChannel channel = SocketChannel.open();
+    private String prefix = "";
+    private InputStream in = InputStream.nullInputStream();
+    private OutputStream out = OutputStream.nullOutputStream();
+    private volatile boolean overdue;
+
+    ServerConnection(HostPort server) throws IOException {
+        this.server = server;
+    }
+
+    /**
+     * Connects.
+     *
+     * @param tls null for plain HTTP
+     * @param turn a host may have several addresses: which of them to take
+     */
+    void open(@Nullable SSLContext tls, int turn) throws IOException {
+        HostPort proxy = proxy(tls == null ? "http" : "https");
+        Socket socket = channel.socket();
+        socket.setTcpNoDelay(true);
+        try {
+            List<InetSocketAddress> all = (proxy == null ? server : proxy).resolveAll(0);
+            socket.connect(all.get(Math.floorMod(turn, all.size())), CONNECT_MILLIS);
+        } catch (IOException e) {
+            throw proxy == null ? e : new ConnectException("proxy " + proxy + " is not reached: " + Causes.oneLine(e));
+        }
+        if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
+            // The system chose the server's port for this end. A node must be able to listen there at once.
+            socket.setSoLinger(true, 0);
+            throw new ConnectException("connection refused");
+        }
+        if (tls != null) {
+            if (proxy != null) {
+                tunnel(socket, proxy);
+            }
+            socket = secured(socket, tls);
+        } else if (proxy != null) {
+            prefix = "http://" + server;
+        }
+        in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
+        out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
+    }
+
+    private @Nullable HostPort proxy(String scheme) {
+        ProxySelector selector = ProxySelector.getDefault();
+        List<Proxy> all = selector == null ? List.of() : selector.select(URI.create(scheme + "://" + server));
+        return !all.isEmpty()
+                        && all.get(0).type() == Proxy.Type.HTTP
+                        && all.get(0).address() instanceof InetSocketAddress address
+                ? new HostPort(address.getHostString(), address.getPort())
+                : null;
+    }
+
+    private void tunnel(Socket socket, HostPort proxy) throws IOException {
+        socket.getOutputStream().write(head(new HttpRequest("CONNECT", server.toString(), List.of(), new byte[0])));
+        int status = AnswerHead.read(socket.getInputStream()).status();
+        if (status >= 300) {
+            throw new ConnectException("proxy " + proxy + " answers HTTP " + status
+                    + ": let it pass this server, or add the server to http.nonProxyHosts");
+        }
+    }
+
+    private Socket secured(Socket plain, SSLContext tls) throws IOException {
+        var socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, server.host(), server.port(), true);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        socket.setSSLParameters(parameters);
+        socket.startHandshake();
+        return socket;
+    }
+
+    private byte[] head(HttpRequest request) {
+        return request.head(prefix, server.toString()).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    AnswerHead exchange(HttpRequest request) throws IOException {
+        byte[] body = request.body();
+        try {
+            out.write(head(request));
+            for (int from = 0; from < body.length; from += PIECE_BYTES) {
+                out.write(body, from, Math.min(PIECE_BYTES, body.length - from));
+            }
+            out.flush();
+        } catch (IOException notTaken) {
+            AnswerHead refusal = AnswerHead.read(in); // it may have said why; if not, this fails too
+            return new AnswerHead(refusal.status(), false, refusal.headers());
+        }
+        return AnswerHead.read(in);
+    }
+
+    InputStream input() {
+        return in;
+    }
+
+    /** For how long a read waits from now on. */
+    void allowSilence(int millis) {
+        try {
+            channel.socket().setSoTimeout(millis);
+        } catch (SocketException closed) {
+            // the next read says so
+        }
+    }
+
+    /**
+     * Whether nothing came since the last answer, such as the end. Nobody could tell whether a request on a connection that has
+     * ended was applied.
+     */
+    boolean isQuiet() {
+        try {
+            channel.configureBlocking(false);
+            boolean quiet = channel.read(ByteBuffer.allocate(1)) == 0;
+            channel.configureBlocking(true);
+            return quiet && in.available() == 0;
+        } catch (IOException ended) {
+            return false;
+        }
+    }
+
+    /** The time for its request is over. */
+    void timeOut() {
+        overdue = true;
+        close();
+    }
+
+    /** A failure of this connection, or the timeout that caused it. */
+    IOException explained(IOException failure) {
+        return overdue ? new SocketTimeoutException("no whole answer in time") : failure;
+    }
+
+    /** Ends what a thread does with it, and never waits: so there is no farewell of TLS. */
+    void close() {
+        try {
+            channel.close();
+        } catch (IOException e) {
+            // its descriptor is free all the same
+        }
+    }
+}

@@ -1,0 +1,167 @@
+package io.raftqueue.internal.httpclient;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Against a server that answers with the bytes that a test gives it. */
+class ConnectionPoolTest {
+    private static final int LONG = 60_000;
+    private static final String HELLO = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
+    private static final HttpRequest GET = new HttpRequest("GET", "/", List.of(), new byte[0]);
+
+    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
+    private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+    private final ConnectionPool pool =
+            new ConnectionPool(new HostPort("127.0.0.1", server.getLocalPort()), null, threads);
+    private final ProxySelector usualProxies = ProxySelector.getDefault();
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final AtomicInteger connections = new AtomicInteger();
+    private final AtomicInteger ended = new AtomicInteger();
+
+    ConnectionPoolTest() throws IOException {}
+
+    @AfterEach
+    void close() throws IOException {
+        ProxySelector.setDefault(usualProxies);
+        pool.close();
+        server.close();
+        threads.shutdownNow();
+    }
+
+    private void answer(String bytes, boolean closes) {
+        threads.execute(() -> {
+            while (!server.isClosed()) {
+                try (Socket client = server.accept()) {
+                    connections.incrementAndGet();
+                    do {
+                        requests.add(AnswerHead.line(client.getInputStream()));
+                        Map<String, String> unused = AnswerHead.fields(client.getInputStream());
+                        client.getOutputStream().write(bytes.getBytes(ISO_8859_1));
+                    } while (!closes);
+                } catch (IOException e) {
+                    // the client or the test has ended it
+                }
+                ended.incrementAndGet();
+            }
+        });
+    }
+
+    private String get(ConnectionPool from, int silence, int whole) throws IOException {
+        try (HttpAnswer answer = from.send(GET, silence, whole)) {
+            return new String(answer.readAllBytes(), ISO_8859_1);
+        }
+    }
+
+    private String get() throws IOException {
+        return get(pool, LONG, LONG);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                HELLO,
+                "HTTP/1.1 100 Continue\r\n\r\n" + HELLO,
+                "HTTP/1.1 200\ncontent-length:5\nCONTENT-LENGTH: 5\n\nhello",
+                "HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n2;a=b\r\nhe\r\n3\r\nllo\r\n0\r\nSum: 1\r\n\r\n"
+            })
+    void oneConnectionServesOneAnswerAfterTheOther(String bytes) throws IOException {
+        answer(bytes, false);
+        assertThat(List.of(get(), get())).containsOnly("hello");
+        assertThat(connections).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {HELLO, "HTTP/1.0 200 OK\r\n\r\nhello"})
+    void aConnectionThatTheServerEndedGetsNoRequest(String bytes) throws IOException {
+        answer(bytes, true);
+        assertThat(get()).isEqualTo("hello");
+        await().until(() -> ended.get() == 1);
+        assertThat(get()).isEqualTo("hello");
+        assertThat(requests).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "SSH-2.0",
+                "HTTP/1.1 200 OK\r\nContent-Le",
+                "HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello",
+                "HTTP/1.1 200 OK\r\nContent-Length: -5\r\n\r\nhello",
+                "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nContent-Length: 4\r\n\r\nhello",
+                "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n",
+                "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhello\r\n0\r\n\r\n"
+            })
+    void whatIsNoWholeAnswerFailsAndIsNotAskedAgain(String bytes) {
+        answer(bytes, true);
+        assertThatThrownBy(this::get).isInstanceOf(IOException.class).isNotInstanceOf(NotSentException.class);
+        assertThat(requests).hasSize(1);
+    }
+
+    @Test
+    void eachOfTheTwoTimesEndsAnAnswerThatStops() {
+        answer("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello", false);
+        assertThatThrownBy(() -> get(pool, 100, LONG)).isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(() -> get(pool, LONG, 1_000)).isInstanceOf(SocketTimeoutException.class);
+    }
+
+    @Test
+    void aServerThatReadsNothingKeepsNoWriter() {
+        var large = new HttpRequest("POST", "/", List.of(), new byte[32 << 20]);
+        assertThatThrownBy(() -> pool.send(large, LONG, 1_000)).isInstanceOf(SocketTimeoutException.class);
+    }
+
+    @Test
+    void whereNobodyListensNothingWasSent() {
+        try (var nobody = new ConnectionPool(new HostPort("127.0.0.1", FreePorts.one()), null, threads)) {
+            assertThatThrownBy(() -> get(nobody, LONG, LONG)).isInstanceOf(NotSentException.class);
+        }
+    }
+
+    @Test
+    void aLineBreakNeverBeginsAnotherHeader() {
+        assertThatThrownBy(() -> new HttpRequest("GET", "/", List.of("A", "secret\r\nB: c"), new byte[0]))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageNotContaining("secret");
+    }
+
+    /** Only the proxy hears of the name, which has an underscore as those of Docker Compose. */
+    @Test
+    void theProxyOfTheJvmIsUsed() throws Exception {
+        ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
+        answer("HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno", true);
+        var behind = new HostPort("queue_1.invalid", 3000);
+        try (var plain = new ConnectionPool(behind, null, threads);
+                var secure = new ConnectionPool(behind, SSLContext.getDefault(), threads)) {
+            assertThat(get(plain, LONG, LONG)).isEqualTo("no");
+            assertThatThrownBy(() -> get(secure, LONG, LONG))
+                    .isInstanceOf(NotSentException.class)
+                    .hasMessageContaining("answers HTTP 403");
+        }
+        assertThat(requests)
+                .containsExactly("GET http://queue_1.invalid:3000/ HTTP/1.1", "CONNECT queue_1.invalid:3000 HTTP/1.1");
+    }
+}
