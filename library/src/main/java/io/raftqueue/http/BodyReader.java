@@ -5,6 +5,7 @@ import io.undertow.io.IoCallback;
 import io.undertow.io.Sender;
 import io.undertow.server.HttpServerExchange;
 import io.undertow.server.protocol.http.HttpContinue;
+import io.undertow.server.protocol.http.HttpServerConnection;
 import io.undertow.util.Headers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.xnio.ChannelListener;
 import org.xnio.channels.StreamSourceChannel;
+import org.xnio.conduits.StreamSourceConduit;
 
 /**
  * Reads one body without blocking, chunked or not. Its memory grows with the bytes that arrived, not with the announced
@@ -51,7 +53,9 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
     /** Its length, if the client announced it. Then the array fits in the end, and is not copied once more. */
     private int most;
 
-    private @Nullable StreamSourceChannel channel;
+    /** Null while the body came without a wait. */
+    private @Nullable StreamSourceChannel listenedTo;
+
     private boolean done;
 
     BodyReader(HttpServerExchange exchange, int limit, BodyMemory memory, Pace pace, Outcome outcome) {
@@ -94,8 +98,8 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
 
     void stop() {
         done = true;
-        if (channel != null) {
-            channel.suspendReads();
+        if (listenedTo != null) {
+            listenedTo.suspendReads();
         }
     }
 
@@ -103,10 +107,7 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
         if (done) {
             return;
         }
-        StreamSourceChannel source = Objects.requireNonNull(exchange.getRequestChannel(), "nobody else reads the body");
-        channel = source;
-        source.getReadSetter().set(this);
-        handleEvent(source);
+        handleEvent(Objects.requireNonNull(exchange.getRequestChannel(), "nobody else reads the body"));
     }
 
     @Override
@@ -124,6 +125,7 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
                 if (read < 0) {
                     byte[] whole = size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
                     bytes = NOTHING;
+                    keepReadsResumed();
                     end(() -> outcome.arrived(whole));
                     return;
                 }
@@ -134,6 +136,8 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
                     return;
                 }
             }
+            listenedTo = source;
+            source.getReadSetter().set(this);
             if (size > BodyMemory.SMALL && !pace.allows(size - before)) {
                 source.suspendReads();
                 exchange.getIoThread().executeAfter(() -> handleEvent(source), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
@@ -146,6 +150,19 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
             } else {
                 end(outcome::broken);
             }
+        }
+    }
+
+    /**
+     * Undertow suspends reads for each request with a body, and resumes them after the answer: two system calls. Resumed before
+     * the selector has heard of it, there are none. Few clients send more before their answer: only then are reads suspended.
+     */
+    private void keepReadsResumed() {
+        var connection = (HttpServerConnection) exchange.getConnection();
+        if (listenedTo == null && connection.getExtraBytes() == null && !HttpsPort.isSecure(exchange)) {
+            StreamSourceConduit conduit = connection.getOriginalSourceConduit();
+            connection.getChannel().getSourceChannel().setReadListener(more -> conduit.suspendReads());
+            conduit.resumeReads();
         }
     }
 

@@ -195,6 +195,13 @@ final class Json {
     }
 
     static boolean isUtf8(byte[] bytes) {
+        int ascii = 0;
+        while (ascii < bytes.length && bytes[ascii] >= 0) {
+            ascii++;
+        }
+        if (ascii == bytes.length) {
+            return true;
+        }
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         CharBuffer some = CharBuffer.allocate(Math.min(bytes.length + 1, 4_096));
         ByteBuffer in = ByteBuffer.wrap(bytes);
