@@ -122,12 +122,30 @@ public final class Consensus {
 
     /** Call it after a batch of inputs: appends proposed entries and sends all messages that are due. */
     public void flush(long now) {
+        flush(now, Long.MAX_VALUE);
+    }
+
+    /**
+     * As {@link #flush(long)}, but with fewer messages while a leader is busy.
+     *
+     * @param awaited the last proposal for which somebody waits on a follower. That later ones are committed goes with the next
+     *     entries, the next heartbeat, or {@link #sendCommit}
+     */
+    public void flush(long now, long awaited) {
         server.now = now;
         if (server.leadership != null) {
-            server.leadership.flush();
+            server.leadership.flush(awaited);
         }
         server.followerLog.flush();
         server.reads.flush();
+    }
+
+    /** Tells each follower how far the log is committed, unless it knows. Does nothing unless this server leads. */
+    public void sendCommit(long now) {
+        server.now = now;
+        if (server.leadership != null) {
+            server.leadership.sendCommit();
+        }
     }
 
     /**

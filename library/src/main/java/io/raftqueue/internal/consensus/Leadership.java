@@ -91,7 +91,8 @@ final class Leadership {
         return index;
     }
 
-    void flush() {
+    /** @param awaited see {@link Consensus#flush(long, long)} */
+    void flush(long awaited) {
         if (!proposals.flush()) {
             retire(); // with a full disk, a server cannot lead
             return;
@@ -105,7 +106,7 @@ final class Leadership {
         for (Iterator<FollowerProgress> i = followers.values().iterator(); i.hasNext(); ) {
             FollowerProgress f = i.next();
             replication.send(f);
-            sendCommit(f);
+            sendCommit(f, Math.max(awaited, Math.max(noOpIndex, server.configurations.newestIndex())));
             if (f.removedBy > 0 && dismissed(f)) {
                 i.remove();
             }
@@ -182,12 +183,19 @@ final class Leadership {
         f.commitSent = server.commitIndex;
     }
 
+    /** Sends the commit index to all that do not have it. */
+    void sendCommit() {
+        followers.values().forEach(f -> sendCommit(f, Long.MAX_VALUE));
+    }
+
     /**
-     * Sends the commit index at once, if no entries had it, because callers on the follower wait until it applies their
-     * entries. Round 0 needs no answer.
+     * Sends the commit index, if no entries had it, because callers on the follower wait until it applies their entries. Round 0
+     * needs no answer.
+     *
+     * @param awaited later entries are no reason for a message
      */
-    private void sendCommit(FollowerProgress f) {
-        if (f.commitSent < server.commitIndex) {
+    private void sendCommit(FollowerProgress f, long awaited) {
+        if (f.commitSent < Math.min(server.commitIndex, awaited)) {
             beat(f, 0);
         }
     }

@@ -49,12 +49,6 @@ class ClientSession {
 
     private static final int MOST_DOUBLINGS = 5;
 
-    /**
-     * How long a small batch waits for more commands while others are in flight: an entry costs far more than a
-     * command.
-     */
-    private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
     private static final int LIFE_BITS = 16;
     /** Completing a few callers costs less than handing them to another thread. */
     private static final int COMPLETE_INLINE = 2;
@@ -143,6 +137,7 @@ class ClientSession {
     private final UUID self;
     private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
+    private final Gathering gathering = new Gathering();
     /** The time of the last answer or resend. */
     private long quietSince;
 
@@ -152,6 +147,7 @@ class ClientSession {
     private long answeredSentAt;
 
     private long answerTakes;
+
     /** The serial that a leader last reported as missing, and when. */
     private long missed;
 
@@ -206,6 +202,7 @@ class ClientSession {
                 quietTimes = 0;
             }
             batch.sentAt = now;
+            gathering.sent(now);
             inFlight.add(batch);
             core.heap.underWay.add(batch.heap);
             forward(batch.message);
@@ -214,17 +211,18 @@ class ClientSession {
 
     /**
      * How long to gather commands before the next batch: 0 to send it now, {@code Long.MAX_VALUE} when nothing can be
-     * sent yet. A batch is sent as soon as it is as large as those in flight are on average.
+     * sent yet.
      */
     long gatherNanos(long now) {
         if (waiting.isEmpty() || inFlight.size() == WINDOW || !open()) {
             return Long.MAX_VALUE;
         }
-        Batch newest = inFlight.peekLast();
-        if (newest == null || waiting.size() * inFlight.size() >= commandsInFlight()) {
-            return 0;
-        }
-        return Math.max(0, GATHER_NANOS - (now - newest.sentAt));
+        return gathering.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
+    }
+
+    /** For how long another batch is likely to follow; 0 if none is. */
+    long busyNanos(long now) {
+        return gathering.busyNanos(now);
     }
 
     private int commandsInFlight() {
@@ -240,7 +238,7 @@ class ClientSession {
             answerTakes = now - answeredSentAt;
             answeredSentAt = 0;
         }
-        boolean busy = inFlight.size() == WINDOW - 1;
+        boolean full = inFlight.size() == WINDOW - 1;
         List<Submission> packed = new ArrayList<>();
         int bytes = 0;
         String situation = null; // made once, as many may be refused here
@@ -251,7 +249,7 @@ class ClientSession {
             }
             waiting.remove();
             core.calls.left(call);
-            if (busy && call.deadline - now < answerTakes + answerTakes / 2) { // some answers take longer
+            if (full && call.deadline - now < answerTakes + answerTakes / 2) { // some answers take longer
                 // It would be answered too late, and delay those behind it until none is answered in time.
                 situation = situation == null ? core.world.events().situation() : situation;
                 call.end(Stage.WAITING, tooLate(call, now, situation));
@@ -400,6 +398,9 @@ class ClientSession {
      */
     void applied(long serial, @Nullable List<Result> results) {
         answered = true;
+        if (!inFlight.isEmpty()) {
+            gathering.answered(pending(), inFlight.element().sentAt, core.now());
+        }
         while (!inFlight.isEmpty() && inFlight.element().serial <= serial) {
             Batch batch = inFlight.remove();
             core.heap.applied(batch.heap);

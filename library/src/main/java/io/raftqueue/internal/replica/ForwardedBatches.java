@@ -36,6 +36,7 @@ final class ForwardedBatches {
     private final Map<UUID, Proposed> proposed = new HashMap<>();
     private long earlyBytes;
     private int lacking;
+    private long newestOfOthers;
 
     ForwardedBatches(ReplicaCore core) {
         this.core = core;
@@ -130,9 +131,16 @@ final class ForwardedBatches {
         boolean room = core.log.roomFor(forward.batch().length);
         lacking = room ? lacking : forward.batch().length;
         byte[] batch = room ? forward.batch() : NoRoom.withoutMessages(forward.batch());
-        if (core.consensus.propose(batch, core.now()) > 0) { // else this node is handing over leadership
+        long index = core.consensus.propose(batch, core.now());
+        if (index > 0) { // else this node is handing over leadership
             proposed.put(member, new Proposed(epoch, forward.serial()));
+            newestOfOthers = member.equals(core.world.self().incarnation()) ? newestOfOthers : index;
         }
+    }
+
+    /** The index of the newest batch of another member in this term; 0 if there is none. */
+    long newestOfOthers() {
+        return newestOfOthers;
     }
 
     /** The state did not apply a batch of that member, so the state decides which serial is next. */
@@ -149,5 +157,6 @@ final class ForwardedBatches {
         early.clear();
         earlyBytes = 0;
         lacking = 0;
+        newestOfOthers = 0;
     }
 }

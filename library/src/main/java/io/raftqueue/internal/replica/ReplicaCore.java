@@ -200,13 +200,16 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
         session.pump(time);
         reads.pump();
         forwarded.pump();
-        consensus.flush(time);
+        consensus.flush(time, forwarded.newestOfOthers());
         boolean othersSuffice = leadsOthers();
         sync.pump(othersSuffice);
         long durable = log.durableIndex();
-        consensus.flush(time);
+        consensus.flush(time, forwarded.newestOfOthers());
         sync.awaited(!othersSuffice || consensus.awaitsOwnCopy(), durable);
         applier.apply();
+        if (session.busyNanos(time) == 0) { // else the next entry tells it, which saves a third of all messages
+            consensus.sendCommit(time);
+        }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
     }
@@ -298,7 +301,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
 
     /** How long to wait for new work before the next call of {@link #endOfBatch}. */
     long idleNanos() {
-        return behind() ? 0 : session.gatherNanos(now);
+        long busy = session.busyNanos(now);
+        return behind() ? 0 : Math.min(session.gatherNanos(now), busy == 0 ? Long.MAX_VALUE : busy);
     }
 
     @Override

@@ -104,17 +104,17 @@ class ClientSessionTest {
         send("b", SECOND);
         session.pump(MILLI / 4);
         assertThat(serials()).containsExactly(1L);
-        assertThat(session.gatherNanos(MILLI / 4)).isEqualTo(MILLI - MILLI / 4);
+        assertThat(session.gatherNanos(MILLI / 4)).isEqualTo(2 * MILLI - MILLI / 4);
 
         send("c", SECOND);
         session.pump(MILLI / 4);
         assertThat(serials()).as("as many wait as are under way").containsExactly(2L);
 
         send("d", SECOND);
-        session.pump(MILLI);
+        session.pump(2 * MILLI);
         assertThat(serials()).isEmpty();
-        session.pump(MILLI / 4 + MILLI);
-        assertThat(serials()).as("a millisecond after the last").containsExactly(3L);
+        session.pump(MILLI / 4 + 2 * MILLI);
+        assertThat(serials()).as("two milliseconds after the last").containsExactly(3L);
     }
 
     /** A member of an older release stops at what it cannot read, and decides by the rules that it knows. */
@@ -157,7 +157,7 @@ class ClientSessionTest {
         assertThat(forwarded.get(0).epoch()).isEqualTo(ClientSession.epochOf(100, 7));
         for (int i = 1; i <= 20; i++) {
             send("more" + i, 10 * SECOND);
-            session.pump(i * MILLI);
+            session.pump(2 * i * MILLI);
         }
         assertThat(serials()).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L);
         session.applied(1, Collections.nCopies(5, SENT));
