@@ -107,6 +107,9 @@
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
+    <!-- Else the JVM makes classes for each + between strings when it first runs, which slows every start. -->
+    <concatenation>-XDstringConcat=inline</concatenation>
+
     <!-- Lint keys unknown to JDK 17 are added by the profile jdk21. -->
     <lint.newer/>
     <!-- processing: no processor claims our annotations. classfile: annotations missing from libraries. -->
@@ -330,6 +333,7 @@
               <configuration>
                 <compilerArgs>
                   <arg>${lint.main}</arg>
+                  <arg>${concatenation}</arg>
                   <arg>-Werror</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
@@ -625,6 +629,7 @@
                   <configuration>
                     <compilerArgs combine.self="override">
                       <arg>${lint.main}</arg>
+                      <arg>${concatenation}</arg>
                       <arg>-Werror</arg>
                     </compilerArgs>
                   </configuration>

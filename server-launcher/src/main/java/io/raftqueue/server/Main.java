@@ -47,6 +47,7 @@ public final class Main {
     /** All commands. They take no other environment than this one. */
     public static CommandLine commandLine(Map<String, String> environment) {
         var queue = new CommandLine(new ServeCommand(environment));
+        OneCommand.ALL.forEach(queue::addSubcommand);
         queue.getCommandSpec().version(version());
         return configured(queue);
     }
@@ -94,7 +95,7 @@ public final class Main {
         PrintWriter err = command.getErr();
         err.println(message);
         err.println();
-        command.usage(err);
+        (command.getCommand() instanceof ServeCommand node ? commandLine(node.environment()) : command).usage(err);
         return CommandFailure.USAGE;
     }
 

@@ -1,11 +1,27 @@
 package io.raftqueue.server;
 
+import io.raftqueue.server.client.BackupCommand;
+import io.raftqueue.server.client.CompletionCommand;
+import io.raftqueue.server.client.ContextCommand;
+import io.raftqueue.server.client.ImportCommand;
+import io.raftqueue.server.client.MembersCommand;
+import io.raftqueue.server.client.PeekCommand;
+import io.raftqueue.server.client.QueueCommands;
+import io.raftqueue.server.client.ReceiveCommand;
+import io.raftqueue.server.client.Rehearsal;
+import io.raftqueue.server.client.SendCommand;
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.WorkCommand;
+import io.raftqueue.server.client.NodeClient;
+import java.util.Optional;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 
 /**
@@ -14,6 +30,35 @@ import picocli.CommandLine.ScopeType;
  */
 @Command(name = "queue")
 final class OneCommand implements ServerOptions.Program {
+    /** In the order of the usage text. */
+    static final List<Class<?>> ALL = List.of(
+            CertsCommand.class,
+            TokenCommand.class,
+            StatusCommand.class,
+            DemoCommand.class,
+            LogCommand.class,
+            BackupCommand.class,
+            MembersCommand.class,
+            RecoverCommand.class,
+            ExportCommand.class,
+            RestoreCommand.class,
+            ImportCommand.class,
+            SendCommand.class,
+            ReceiveCommand.class,
+            PeekCommand.class,
+            PeekCommand.Tail.class,
+            WorkCommand.class,
+            QueueCommands.ListQueues.class,
+            QueueCommands.SetSettings.class,
+            PeekCommand.Dead.class,
+            QueueCommands.Requeue.class,
+            QueueCommands.Move.class,
+            QueueCommands.Purge.class,
+            QueueCommands.Delete.class,
+            ContextCommand.class,
+            CompletionCommand.class,
+            Rehearsal.class);
+
     private static final Set<String> NEED_ALL = Set.of("completion", "rehearse");
 
     private final Map<String, String> environment;
@@ -38,12 +83,35 @@ final class OneCommand implements ServerOptions.Program {
     /** That for the first word, or all commands if it is none of them, or needs the others. */
     static CommandLine of(String[] typed, Map<String, String> environment) {
         if (typed.length > 0 && !typed[0].startsWith("-") && !NEED_ALL.contains(typed[0])) {
-            for (Class<?> each : ServeCommand.class.getAnnotation(Command.class).subcommands()) {
+            for (Class<?> each : ALL) {
                 if (each.getAnnotation(Command.class).name().equals(typed[0])) {
+                    if (each.getPackageName().equals(NodeClient.class.getPackageName())) {
+                        loadMeanwhile();
+                    }
                     return Main.configured(new CommandLine(new OneCommand(environment)).addSubcommand(each));
                 }
             }
         }
-        return Main.commandLine(environment);
+        return startsNode(typed, environment) ? node(environment) : Main.commandLine(environment);
+    }
+
+    /** Jackson takes as long to begin as picocli, and a second processor has nothing else to do. */
+    private static void loadMeanwhile() {
+        var thread = new Thread(() -> new NodeClient.Answer(200, "{}", Optional.empty()).json(), "loading");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private static CommandLine node(Map<String, String> environment) {
+        return Main.configured(new CommandLine(new ServeCommand(environment)));
+    }
+
+    private static boolean startsNode(String[] typed, Map<String, String> environment) {
+        try {
+            ParseResult flags = node(environment).parseArgs(typed);
+            return !flags.isUsageHelpRequested() && !flags.isVersionHelpRequested();
+        } catch (ParameterException e) {
+            return false; // it is said with all commands at hand, of which one may be meant
+        }
     }
 }

@@ -1,17 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.BackupCommand;
-import io.raftqueue.server.client.CompletionCommand;
-import io.raftqueue.server.client.ContextCommand;
-import io.raftqueue.server.client.ImportCommand;
-import io.raftqueue.server.client.MembersCommand;
-import io.raftqueue.server.client.PeekCommand;
-import io.raftqueue.server.client.QueueCommands;
-import io.raftqueue.server.client.ReceiveCommand;
-import io.raftqueue.server.client.Rehearsal;
-import io.raftqueue.server.client.SendCommand;
 import io.raftqueue.server.client.ServerOptions;
-import io.raftqueue.server.client.WorkCommand;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -49,34 +38,6 @@ import picocli.CommandLine.Mixin;
             "",
             "Exit codes: 0 after SIGTERM, SIGINT, -h and -V; 1 when it fails at run time; 2 for a wrong command line.",
             "stdout has a line for the start and each change of role, stderr has warnings and errors."
-        },
-        subcommands = {
-            CertsCommand.class,
-            TokenCommand.class,
-            StatusCommand.class,
-            DemoCommand.class,
-            LogCommand.class,
-            BackupCommand.class,
-            MembersCommand.class,
-            RecoverCommand.class,
-            ExportCommand.class,
-            RestoreCommand.class,
-            ImportCommand.class,
-            SendCommand.class,
-            ReceiveCommand.class,
-            PeekCommand.class,
-            PeekCommand.Tail.class,
-            WorkCommand.class,
-            QueueCommands.ListQueues.class,
-            QueueCommands.SetSettings.class,
-            PeekCommand.Dead.class,
-            QueueCommands.Requeue.class,
-            QueueCommands.Move.class,
-            QueueCommands.Purge.class,
-            QueueCommands.Delete.class,
-            ContextCommand.class,
-            CompletionCommand.class,
-            Rehearsal.class
         })
 final class ServeCommand implements Callable<Integer>, ServerOptions.Program {
     private static final Logger LOG = LoggerFactory.getLogger(ServeCommand.class);

@@ -6,7 +6,6 @@ import io.raftqueue.simulation.FifoChecker;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.http.HttpConnectTimeoutException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -93,7 +92,7 @@ final class CheckedClients implements Closeable {
             status = cluster.node(node)
                     .post("/send?" + DEADLINE, SeedCluster.comment(Long.toString(number)))
                     .status();
-        } catch (ConnectException | HttpConnectTimeoutException e) {
+        } catch (ConnectException e) {
             return; // nothing was sent to anybody
         } catch (IOException e) {
             status = 0; // the node went away; it may have stored it before
@@ -112,13 +111,12 @@ final class CheckedClients implements Closeable {
         }
     }
 
-    /** By POST: of a GET the JDK's client might make two. */
     private void take(int node) throws InterruptedException {
         long called = System.nanoTime();
         Answer answer;
         try {
             answer = cluster.node(node).post("/queues/default/receive?" + DEADLINE, "");
-        } catch (ConnectException | HttpConnectTimeoutException e) {
+        } catch (ConnectException e) {
             return;
         } catch (IOException e) {
             unknownTake(called);

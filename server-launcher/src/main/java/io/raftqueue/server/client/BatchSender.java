@@ -2,8 +2,6 @@ package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -142,7 +140,7 @@ public final class BatchSender {
      * @param key empty for none
      * @param place of the only message that gets the key; -1 for a key for each
      */
-    private static BodyPublisher body(List<byte[]> messages, String key, int place) {
+    private static byte[] body(List<byte[]> messages, String key, int place) {
         var out = new ByteArrayOutputStream();
         out.writeBytes("{\"messages\":[".getBytes(StandardCharsets.US_ASCII));
         for (int i = 0; i < messages.size(); i++) {
@@ -157,6 +155,6 @@ public final class BatchSender {
             }
         }
         out.writeBytes("]}".getBytes(StandardCharsets.US_ASCII));
-        return BodyPublishers.ofByteArray(out.toByteArray());
+        return out.toByteArray();
     }
 }

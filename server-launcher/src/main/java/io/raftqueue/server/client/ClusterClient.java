@@ -1,16 +1,14 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.internal.httpclient.HttpAnswer;
+import io.raftqueue.internal.httpclient.HttpRequest;
+import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.TlsTrouble;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ConnectException;
 import java.net.URLEncoder;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +26,7 @@ public final class ClusterClient {
     private static final Duration ANSWER = Duration.ofSeconds(15);
 
     /** For how long a body may stop on its way. */
-    private static final Duration SILENCE = Duration.ofSeconds(30);
+    private static final int SILENCE_MILLIS = 30_000;
 
     private static final long FIRST_PAUSE_MILLIS = 50;
     private static final long LONGEST_PAUSE_MILLIS = 1_000;
@@ -106,7 +104,7 @@ public final class ClusterClient {
         private final String method;
         private final String path;
         private final List<String> headers = new ArrayList<>();
-        private IntFunction<BodyPublisher> body = doubts -> BodyPublishers.noBody();
+        private IntFunction<byte[]> body = doubts -> new byte[0];
         private Duration wait = Duration.ZERO;
         private boolean repeatable;
         private int doubts;
@@ -123,16 +121,7 @@ public final class ClusterClient {
         }
 
         public Request body(String text) {
-            return body(BodyPublishers.ofString(text));
-        }
-
-        /**
-         * The body to send.
-         *
-         * @param body may stream; it is asked anew for each try
-         */
-        public Request body(BodyPublisher body) {
-            return body(doubts -> body);
+            return body(doubts -> text.getBytes(StandardCharsets.UTF_8));
         }
 
         /**
@@ -140,7 +129,7 @@ public final class ClusterClient {
          *
          * @param byDoubts gets the number of earlier tries that may have been done
          */
-        Request body(IntFunction<BodyPublisher> byDoubts) {
+        Request body(IntFunction<byte[]> byDoubts) {
             this.body = byDoubts;
             return this;
         }
@@ -168,12 +157,8 @@ public final class ClusterClient {
          * @throws CommandFailure if no server gave an answer
          */
         public NodeClient.Answer answer() throws InterruptedException {
-            HttpResponse<InputStream> response = send();
-            try (InputStream body = response.body()) {
-                return new NodeClient.Answer(
-                        response.statusCode(),
-                        new String(body.readAllBytes(), StandardCharsets.UTF_8),
-                        response.headers().firstValue("Message-Id"));
+            try {
+                return NodeClient.Answer.of(send());
             } catch (IOException e) {
                 throw CommandFailure.runtime("the answer of " + server() + " to " + this + " ended early ("
                         + CommandFailure.oneLine(e) + ")" + (method.equals("GET") ? ": try again" : ": it was done"));
@@ -201,17 +186,14 @@ public final class ClusterClient {
          * @throws CommandFailure if it was refused, or no server gave an answer
          */
         public InputStream stream() throws InterruptedException {
-            HttpResponse<InputStream> response = send();
-            if (response.statusCode() < 300) {
-                return response.body();
+            HttpAnswer answer = send();
+            if (answer.status() < 300) {
+                return answer;
             }
-            try (InputStream body = response.body()) {
-                throw refused(new NodeClient.Answer(
-                        response.statusCode(),
-                        new String(body.readAllBytes(), StandardCharsets.UTF_8),
-                        Optional.empty()));
+            try {
+                throw refused(NodeClient.Answer.of(answer));
             } catch (IOException e) {
-                throw refused(new NodeClient.Answer(response.statusCode(), "", Optional.empty()));
+                throw refused(new NodeClient.Answer(answer.status(), "", Optional.empty()));
             }
         }
 
@@ -220,26 +202,20 @@ public final class ClusterClient {
             return Refusals.of(server(), this.toString(), answer);
         }
 
-        private HttpResponse<InputStream> send() throws InterruptedException {
+        private HttpAnswer send() throws InterruptedException {
             long end = System.nanoTime() + patience.toNanos();
             long pause = FIRST_PAUSE_MILLIS;
             for (int tries = 1; ; tries++) {
                 boolean last = tries >= servers.size() && System.nanoTime() - end >= 0;
                 HostPort server = server();
                 try {
-                    HttpResponse<InputStream> response = node.exchange(
-                            server,
-                            method,
-                            path,
-                            headers,
-                            body.apply(doubts),
-                            ANSWER.plus(wait),
-                            info -> new StreamedBody(SILENCE));
-                    if (last || !another(response)) {
-                        return response;
+                    HttpAnswer answer = node.send(
+                            server, new HttpRequest(method, path, headers, body.apply(doubts)), ANSWER.plus(wait));
+                    if (last || !another(answer.status())) {
+                        return answer.withoutDeadline(SILENCE_MILLIS);
                     }
-                    doubts += response.statusCode() == 500 || response.statusCode() == 504 ? 1 : 0;
-                    response.body().close();
+                    doubts += answer.status() == 500 || answer.status() == 504 ? 1 : 0;
+                    answer.close();
                 } catch (IOException e) {
                     boolean doubtful = !nothingWasDone(e);
                     doubts += doubtful ? 1 : 0;
@@ -261,8 +237,8 @@ public final class ClusterClient {
         }
 
         /** Whether another server, or the same one later, may do what this one did not. */
-        private boolean another(HttpResponse<?> response) {
-            return switch (response.statusCode()) {
+        private boolean another(int status) {
+            return switch (status) {
                 case 429, 503 -> true; // nothing was done
                 case 500, 504 -> repeatable;
                 default -> false;
@@ -270,9 +246,7 @@ public final class ClusterClient {
         }
 
         private boolean nothingWasDone(IOException e) {
-            return e instanceof ConnectException
-                    || e instanceof HttpConnectTimeoutException
-                    || TlsTrouble.inHandshake(e);
+            return e instanceof NotSentException || TlsTrouble.inHandshake(e);
         }
 
         @Override

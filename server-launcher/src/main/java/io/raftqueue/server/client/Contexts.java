@@ -1,7 +1,6 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.secrets.PrivateFile;
 import java.io.IOException;
@@ -18,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * the name of the selected one in {@code context.txt} beside it.
  */
 final class Contexts {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final String END = ".json";
 
     private final Path folder;
@@ -61,7 +59,7 @@ final class Contexts {
     Context read(String name) {
         Path file = file(name);
         try {
-            return Context.of(JSON.readTree(Files.readString(file)));
+            return Context.of(NodeClient.JSON.readTree(Files.readString(file)));
         } catch (NoSuchFileException e) {
             String known = String.join(", ", names());
             throw CommandFailure.runtime("there is no context " + name + ": "

@@ -4,42 +4,36 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.raftqueue.internal.httpclient.ConnectionPool;
+import io.raftqueue.internal.httpclient.HttpAnswer;
+import io.raftqueue.internal.httpclient.HttpRequest;
+import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.TlsTrouble;
 import java.io.IOException;
-import java.net.ConnectException;
-import java.net.InetAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpTimeoutException;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** An HTTP client for a RaftQueue node. */
 public final class NodeClient {
-    private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Duration CONNECT = Duration.ofSeconds(2);
+    static final ObjectMapper JSON = new ObjectMapper();
+    private static final ScheduledExecutorService TIMER = timer();
 
-    private final HttpClient client;
+    private final Map<HostPort, ConnectionPool> pools;
     private final Duration timeout;
-    private final Login login;
-    private final String scheme;
+    private final @Nullable String token;
+    private final @Nullable SSLContext tls;
 
     /** Speaks without TLS, and shows no token. */
     public NodeClient(Duration timeout) {
@@ -48,33 +42,46 @@ public final class NodeClient {
 
     /** @throws CommandFailure if the CA cannot be used */
     public NodeClient(Duration timeout, Login login) {
-        this.timeout = timeout;
-        this.login = login;
-        SSLContext context = login.context();
-        this.scheme = context == null ? "http://" : "https://";
-        HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
-        // That of https includes the handshake, for which a node that just started may need seconds.
-        this.client = context == null
-                ? builder.connectTimeout(CONNECT)
-                        .sslContext(ClientTrust.nobody())
-                        .build()
-                : builder.connectTimeout(timeout).sslContext(context).build();
+        this(new ConcurrentHashMap<>(), timeout, login.token(), login.context());
     }
 
-    private NodeClient(NodeClient other, Duration timeout) {
-        this.client = other.client;
+    private NodeClient(
+            Map<HostPort, ConnectionPool> pools, Duration timeout, @Nullable String token, @Nullable SSLContext tls) {
+        this.pools = pools;
         this.timeout = timeout;
-        this.login = other.login;
-        this.scheme = other.scheme;
+        this.token = token;
+        this.tls = tls;
+    }
+
+    private static ScheduledExecutorService timer() {
+        var timer = new ScheduledThreadPoolExecutor(1, task -> {
+            var thread = new Thread(task, "request-deadlines");
+            thread.setDaemon(true);
+            return thread;
+        });
+        timer.setRemoveOnCancelPolicy(true);
+        timer.setKeepAliveTime(10, TimeUnit.SECONDS);
+        timer.allowCoreThreadTimeOut(true); // a node needs it only while it joins
+        return timer;
     }
 
     /** The same client, which waits so long for an answer. */
     public NodeClient within(Duration time) {
-        return new NodeClient(this, time);
+        return new NodeClient(pools, time, token, tls);
     }
 
     /** A response of a RaftQueue node, or of any other server at that address. */
     public record Answer(int status, String body, Optional<String> messageId) {
+        /** Reads all of it, and closes it. */
+        static Answer of(HttpAnswer answer) throws IOException {
+            try (answer) {
+                return new Answer(
+                        answer.status(),
+                        new String(answer.readAllBytes(), StandardCharsets.UTF_8),
+                        Optional.ofNullable(answer.header("Message-Id")));
+            }
+        }
+
         /** The body as JSON, or a missing node if it is not JSON. */
         public JsonNode json() {
             try {
@@ -105,93 +112,59 @@ public final class NodeClient {
     }
 
     public Answer get(HostPort node, String path) throws IOException, InterruptedException {
-        return exchange(request(node, path).GET());
+        return whole(node, "GET", path, "");
     }
 
     /** A header of the answer to a GET. */
     public Optional<String> header(HostPort node, String path, String name) throws IOException, InterruptedException {
-        return whole(client.sendAsync(request(node, path).GET().build(), BodyHandlers.discarding()))
-                .headers()
-                .firstValue(name);
+        try (HttpAnswer answer = send(node, new HttpRequest("GET", path, List.of(), new byte[0]), timeout)) {
+            return Optional.ofNullable(answer.header(name));
+        }
     }
 
     public Answer post(HostPort node, String path, String body) throws IOException, InterruptedException {
-        return exchange(request(node, path).POST(BodyPublishers.ofString(body)));
+        return whole(node, "POST", path, body);
     }
 
     public Answer delete(HostPort node, String path) throws IOException, InterruptedException {
-        return exchange(request(node, path).DELETE());
+        return whole(node, "DELETE", path, "");
     }
 
-    /**
-     * Any request, whose answer is read as the handler says.
-     *
-     * @param headers names and values in turns
-     * @param time until the head of the answer is there
-     */
-    <T> HttpResponse<T> exchange(
-            HostPort node,
-            String method,
-            String path,
-            List<String> headers,
-            BodyPublisher body,
-            Duration time,
-            BodyHandler<T> handler)
+    private Answer whole(HostPort node, String method, String path, String body)
             throws IOException, InterruptedException {
-        HttpRequest.Builder request = request(node, path).timeout(time).method(method, body);
-        for (int i = 0; i < headers.size(); i += 2) {
-            request.header(headers.get(i), headers.get(i + 1));
+        return Answer.of(
+                send(node, new HttpRequest(method, path, List.of(), body.getBytes(StandardCharsets.UTF_8)), timeout));
+    }
+
+    /** Any request, with the token. Its answer has this time too, and is to be closed. */
+    HttpAnswer send(HostPort node, HttpRequest request, Duration time) throws IOException, InterruptedException {
+        var headers = new ArrayList<>(request.headers());
+        if (token != null) {
+            headers.addAll(List.of("Authorization", "Bearer " + token));
         }
-        return client.send(request.build(), handler);
+        try {
+            return pools.computeIfAbsent(node, server -> new ConnectionPool(server, tls, TIMER))
+                    .send(
+                            new HttpRequest(request.method(), request.target(), headers, request.body()),
+                            (int) Math.min(Integer.MAX_VALUE, time.toMillis()),
+                            time.toMillis());
+        } catch (IOException e) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("interrupted while it waited for " + node);
+            }
+            throw e;
+        }
     }
 
     public static String reason(IOException failure) {
-        if (failure instanceof HttpConnectTimeoutException) {
-            return "no connection in time";
-        }
-        if (failure instanceof HttpTimeoutException) {
-            return "no answer in time";
-        }
-        if (failure instanceof ConnectException) {
-            return failure.getMessage() == null ? "connection refused" : CommandFailure.oneLine(failure);
-        }
-        if (failure instanceof SSLException) {
+        if (TlsTrouble.isCause(failure)) {
             return TlsTrouble.reason(failure, "give the ca.pem of its cluster by --ca", "leave --ca out");
+        } else if (failure instanceof NotSentException) {
+            return CommandFailure.oneLine(failure);
+        } else if (failure instanceof SocketTimeoutException) {
+            return "no answer in time";
         }
         return "the connection ended without an HTTP answer, as at a Raft address, or where only https is spoken: that"
                 + " needs --ca=FILE";
-    }
-
-    /** Java's URI knows no host name with an underscore, which others accept. */
-    private HttpRequest.Builder request(HostPort node, String path) throws IOException {
-        URI uri = URI.create(scheme + node + path);
-        if (uri.getHost() == null) {
-            InetAddress address = node.resolve().getAddress();
-            if (address == null) {
-                throw new ConnectException("host " + node.host() + " is not known");
-            }
-            uri = URI.create(scheme + new HostPort(address.getHostAddress(), node.port()) + path);
-        }
-        HttpRequest.Builder request = HttpRequest.newBuilder(uri).timeout(timeout);
-        return login.token() == null ? request : request.header("Authorization", "Bearer " + login.token());
-    }
-
-    /** The timeout of a request ends with the head of its answer: the body may come slowly, or never. */
-    private <T> T whole(CompletableFuture<T> answer) throws IOException, InterruptedException {
-        try {
-            return answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
-            throw new HttpTimeoutException("no whole answer in time");
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
-        } finally {
-            answer.cancel(true);
-        }
-    }
-
-    private Answer exchange(HttpRequest.Builder request) throws IOException, InterruptedException {
-        HttpResponse<String> response = whole(client.sendAsync(request.build(), BodyHandlers.ofString()));
-        return new Answer(
-                response.statusCode(), response.body(), response.headers().firstValue("Message-Id"));
     }
 }

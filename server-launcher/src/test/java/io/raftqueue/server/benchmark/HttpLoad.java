@@ -25,7 +25,8 @@ final class HttpLoad {
                 for (int i = 0; i < connections; i++) {
                     SocketChannel channel = SocketChannel.open(server.resolve());
                     channel.setOption(StandardSocketOptions.TCP_NODELAY, true).write(bytes.rewind());
-                    channel.configureBlocking(false).register(selector, SelectionKey.OP_READ, ByteBuffer.allocate(4096));
+                    channel.configureBlocking(false)
+                            .register(selector, SelectionKey.OP_READ, ByteBuffer.allocate(4096));
                 }
                 return repeat(selector, bytes, time);
             } finally {

@@ -27,8 +27,7 @@ final class HttpRatesIT {
     void sendsBesideRequestsThatDoNothing() throws Exception {
         try (var cluster = start()) {
             HostPort leader = cluster.leader();
-            Turns.beside(
-                    "GET /livez", turns -> turns.note("sends", rate(leader, SEND, 5), rate(leader, LIVE, 5)));
+            Turns.beside("GET /livez", turns -> turns.note("sends", rate(leader, SEND, 5), rate(leader, LIVE, 5)));
         }
     }
 

@@ -80,8 +80,10 @@ final class RabbitCluster implements AutoCloseable {
                             "ERL_EPMD_ADDRESS", "127.0.0.1",
                             "RABBITMQ_NODENAME", "node" + i + "@localhost",
                             "RABBITMQ_DIST_PORT", Integer.toString(FreePorts.one()),
-                            "RABBITMQ_CONFIG_FILE", home.resolve("rabbitmq.conf").toString(),
-                            "RABBITMQ_ENABLED_PLUGINS_FILE", home.resolve("plugins").toString(),
+                            "RABBITMQ_CONFIG_FILE",
+                                    home.resolve("rabbitmq.conf").toString(),
+                            "RABBITMQ_ENABLED_PLUGINS_FILE",
+                                    home.resolve("plugins").toString(),
                             "RABBITMQ_MNESIA_BASE", home.toString(),
                             "RABBITMQ_LOG_BASE", home.toString()),
                     bin.resolve("rabbitmq-server").toString());
@@ -95,7 +97,8 @@ final class RabbitCluster implements AutoCloseable {
 
     /** Each has a directory that is named after the virtual host and the queue. */
     private static long copies(Path directory) throws IOException {
-        try (var found = Files.find(directory, 5, (file, is) -> file.getFileName().toString().startsWith("2F_BEN"))) {
+        try (var found = Files.find(
+                directory, 5, (file, is) -> file.getFileName().toString().startsWith("2F_BEN"))) {
             return found.count();
         }
     }

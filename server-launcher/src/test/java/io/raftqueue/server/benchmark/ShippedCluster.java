@@ -17,8 +17,9 @@ import java.util.stream.IntStream;
 
 /** Three nodes as the script {@code queue} starts them. {@code -Dbenchmark.script=FILE} takes that of another checkout. */
 final class ShippedCluster implements AutoCloseable {
-    private static final String SCRIPT =
-            Path.of(System.getProperty("benchmark.script", "queue")).toAbsolutePath().toString();
+    private static final String SCRIPT = Path.of(System.getProperty("benchmark.script", "queue"))
+            .toAbsolutePath()
+            .toString();
 
     private final Programs programs;
     private final List<HostPort> http = new ArrayList<>();

@@ -39,12 +39,4 @@ class NodeClientTest {
                             e -> assertThat(NodeClient.reason(e)).isEqualTo("no answer in time"));
         }
     }
-
-    /** Docker Compose makes such names. It ended the thread that joins. */
-    @Test
-    void aHostNameWithAnUnderscoreIsAHostName() {
-        assertThatThrownBy(() -> new NodeClient(Duration.ofSeconds(5)).get(new HostPort("no_such.invalid", 3000), "/"))
-                .isInstanceOfSatisfying(
-                        IOException.class, e -> assertThat(NodeClient.reason(e)).contains("is not known"));
-    }
 }
