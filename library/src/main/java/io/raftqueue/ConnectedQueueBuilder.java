@@ -30,7 +30,7 @@ public final class ConnectedQueueBuilder<T> {
 
     /** The name of the queue; {@code default} unless set. */
     public ConnectedQueueBuilder<T> queue(String name) {
-        this.queue = Settings.once("queue", this.queue, name);
+        this.queue = SetterChecks.once("queue", this.queue, name);
         return this;
     }
 

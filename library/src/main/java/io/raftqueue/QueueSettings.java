@@ -59,7 +59,7 @@ public record QueueSettings(
             throw new IllegalArgumentException("maxMessages is " + maxMessages + " and maxBytes is " + maxBytes
                     + ": each is 0, for no limit, or more");
         }
-        Settings.between("maxDeliveries", 0, maxDeliveries, 1_000_000);
+        SetterChecks.between("maxDeliveries", 0, maxDeliveries, 1_000_000);
         TimeText.checked("lease", lease, Duration.ofSeconds(1), Duration.ofHours(12));
         TimeText.checked("retryDelay", retryDelay, Duration.ZERO, LONGEST_DELAY);
         TimeText.checked("maxRetryDelay", maxRetryDelay, Duration.ZERO, LONGEST_DELAY);

@@ -54,13 +54,13 @@ public final class RaftNodeBuilder {
 
     /** The unique name of this node: 1 to 128 characters without blanks, commas or {@code =}. */
     public RaftNodeBuilder id(String id) {
-        this.id = Settings.once("id", this.id, Settings.nodeId(id));
+        this.id = SetterChecks.once("id", this.id, SetterChecks.nodeId(id));
         return this;
     }
 
     /** Where the node keeps its data; created if missing. One process at a time can use it. */
     public RaftNodeBuilder directory(Path directory) {
-        this.directory = Settings.once("directory", this.directory, directory);
+        this.directory = SetterChecks.once("directory", this.directory, directory);
         return this;
     }
 
@@ -81,7 +81,7 @@ public final class RaftNodeBuilder {
      * @param members 1 to 7, each {@code id=host:port}
      */
     public RaftNodeBuilder members(String... members) {
-        List<String> checked = Settings.members(members);
+        List<String> checked = SetterChecks.members(members);
         return begin(new Begin.Members(checked), "members(" + String.join(", ", checked) + ")");
     }
 
@@ -92,7 +92,7 @@ public final class RaftNodeBuilder {
      */
     public RaftNodeBuilder join(String raftAddress) {
         return begin(
-                new Begin.Join(Settings.address("join", raftAddress, HostPort.Use.TO_REACH)),
+                new Begin.Join(SetterChecks.address("join", raftAddress, HostPort.Use.TO_REACH)),
                 "join(" + raftAddress + ")");
     }
 
@@ -105,14 +105,16 @@ public final class RaftNodeBuilder {
     }
 
     private RaftNodeBuilder begin(Begin begin, String call) {
-        this.beginning = Settings.once("how the node begins", this.beginning, new Beginning(begin, call));
+        this.beginning = SetterChecks.once("how the node begins", this.beginning, new Beginning(begin, call));
         return this;
     }
 
     /** {@code host:port} at which the other members reach this node. Its host name is looked up for each connection. */
     public RaftNodeBuilder raftAddress(String raftAddress) {
-        this.raftAddress = Settings.once(
-                "raftAddress", this.raftAddress, Settings.address("raftAddress", raftAddress, HostPort.Use.TO_REACH));
+        this.raftAddress = SetterChecks.once(
+                "raftAddress",
+                this.raftAddress,
+                SetterChecks.address("raftAddress", raftAddress, HostPort.Use.TO_REACH));
         return this;
     }
 
@@ -120,8 +122,10 @@ public final class RaftNodeBuilder {
      * {@code host:port} to listen on, if that differs from {@link #raftAddress}; {@code :3001} means all interfaces.
      */
     public RaftNodeBuilder bindAddress(String bindAddress) {
-        this.bindAddress = Settings.once(
-                "bindAddress", this.bindAddress, Settings.address("bindAddress", bindAddress, HostPort.Use.TO_LISTEN));
+        this.bindAddress = SetterChecks.once(
+                "bindAddress",
+                this.bindAddress,
+                SetterChecks.address("bindAddress", bindAddress, HostPort.Use.TO_LISTEN));
         return this;
     }
 
@@ -130,8 +134,10 @@ public final class RaftNodeBuilder {
      * port.
      */
     public RaftNodeBuilder httpAddress(String httpAddress) {
-        this.httpAddress = Settings.once(
-                "httpAddress", this.httpAddress, Settings.address("httpAddress", httpAddress, HostPort.Use.TO_REACH));
+        this.httpAddress = SetterChecks.once(
+                "httpAddress",
+                this.httpAddress,
+                SetterChecks.address("httpAddress", httpAddress, HostPort.Use.TO_REACH));
         return this;
     }
 
@@ -140,14 +146,14 @@ public final class RaftNodeBuilder {
      * it.
      */
     public RaftNodeBuilder timeout(Duration timeout) {
-        this.timeout = Settings.once("timeout", this.timeout, Settings.duration("timeout", timeout));
+        this.timeout = SetterChecks.once("timeout", this.timeout, SetterChecks.duration("timeout", timeout));
         return this;
     }
 
     /** The largest payload of a message in bytes, up to 16 MiB; 1 MiB unless set. Set the same on every node. */
     public RaftNodeBuilder maxMessageBytes(int bytes) {
-        this.maxMessageBytes = Settings.once(
-                "maxMessageBytes", this.maxMessageBytes, Settings.between("maxMessageBytes", 1, bytes, 16 << 20));
+        this.maxMessageBytes = SetterChecks.once(
+                "maxMessageBytes", this.maxMessageBytes, SetterChecks.between("maxMessageBytes", 1, bytes, 16 << 20));
         return this;
     }
 
@@ -156,8 +162,8 @@ public final class RaftNodeBuilder {
      * every node.
      */
     public RaftNodeBuilder maxBatchBytes(int bytes) {
-        this.maxBatchBytes = Settings.once(
-                "maxBatchBytes", this.maxBatchBytes, Settings.between("maxBatchBytes", 1, bytes, LARGEST_BATCH));
+        this.maxBatchBytes = SetterChecks.once(
+                "maxBatchBytes", this.maxBatchBytes, SetterChecks.between("maxBatchBytes", 1, bytes, LARGEST_BATCH));
         return this;
     }
 
@@ -169,7 +175,7 @@ public final class RaftNodeBuilder {
         if (bytes < 0) {
             throw new IllegalArgumentException("diskWatermarkBytes is " + bytes + ": it is 0 (no check) or more");
         }
-        this.diskWatermarkBytes = Settings.once("diskWatermarkBytes", this.diskWatermarkBytes, bytes);
+        this.diskWatermarkBytes = SetterChecks.once("diskWatermarkBytes", this.diskWatermarkBytes, bytes);
         return this;
     }
 
@@ -180,7 +186,7 @@ public final class RaftNodeBuilder {
      *     only
      */
     public RaftNodeBuilder fsync(boolean fsync) {
-        this.fsync = Settings.once("fsync", this.fsync, fsync);
+        this.fsync = SetterChecks.once("fsync", this.fsync, fsync);
         return this;
     }
 
@@ -189,19 +195,19 @@ public final class RaftNodeBuilder {
      * {@link #raftAddress} can read and change everything.
      */
     public RaftNodeBuilder tls(Tls tls) {
-        this.tls = Settings.once("tls", this.tls, tls);
+        this.tls = SetterChecks.once("tls", this.tls, tls);
         return this;
     }
 
     /** Whether the node registers MBeans ({@code io.raftqueue:type=Node,node=<id>}); true unless set. */
     public RaftNodeBuilder jmx(boolean jmx) {
-        this.jmx = Settings.once("jmx", this.jmx, jmx);
+        this.jmx = SetterChecks.once("jmx", this.jmx, jmx);
         return this;
     }
 
     /** Carries traces along with messages; none unless set. */
     public RaftNodeBuilder tracing(Tracing tracing) {
-        this.tracing = Settings.once("tracing", this.tracing, tracing);
+        this.tracing = SetterChecks.once("tracing", this.tracing, tracing);
         return this;
     }
 

@@ -29,7 +29,7 @@ public final class RaftQueueClientBuilder {
      * several, with commas between them. One is enough, but while that node is away nothing is served; so name all.
      */
     public RaftQueueClientBuilder to(String... servers) {
-        this.servers = Settings.once("to", this.servers, ServerAddresses.parse(Arrays.asList(servers)));
+        this.servers = SetterChecks.once("to", this.servers, ServerAddresses.parse(Arrays.asList(servers)));
         return this;
     }
 
@@ -38,7 +38,7 @@ public final class RaftQueueClientBuilder {
      * {@link Tls#trust}.
      */
     public RaftQueueClientBuilder tls(Tls tls) {
-        this.tls = Settings.once("tls", this.tls, tls);
+        this.tls = SetterChecks.once("tls", this.tls, tls);
         return this;
     }
 
@@ -49,26 +49,28 @@ public final class RaftQueueClientBuilder {
 
     /** As {@link #token(String)}, for tokens that change: called for each request, on several threads, and must not block. */
     public RaftQueueClientBuilder token(Supplier<@Nullable String> token) {
-        this.token = Settings.once("token", this.token, token);
+        this.token = SetterChecks.once("token", this.token, token);
         return this;
     }
 
     /** How long a call waits for the cluster, unless it has its own deadline; 10 s unless set. */
     public RaftQueueClientBuilder timeout(Duration timeout) {
-        this.timeout = Settings.once("timeout", this.timeout, Settings.duration("timeout", timeout));
+        this.timeout = SetterChecks.once("timeout", this.timeout, SetterChecks.duration("timeout", timeout));
         return this;
     }
 
     /** The largest payload of one message; 1 MiB unless set. The nodes have a limit of their own. */
     public RaftQueueClientBuilder maxMessageBytes(int bytes) {
-        this.maxMessageBytes = Settings.once(
-                "maxMessageBytes", this.maxMessageBytes, Settings.between("maxMessageBytes", 1, bytes, LARGEST_BATCH));
+        this.maxMessageBytes = SetterChecks.once(
+                "maxMessageBytes",
+                this.maxMessageBytes,
+                SetterChecks.between("maxMessageBytes", 1, bytes, LARGEST_BATCH));
         return this;
     }
 
     /** See {@link RaftNodeBuilder#tracing}. */
     public RaftQueueClientBuilder tracing(Tracing tracing) {
-        this.tracing = Settings.once("tracing", this.tracing, tracing);
+        this.tracing = SetterChecks.once("tracing", this.tracing, tracing);
         return this;
     }
 

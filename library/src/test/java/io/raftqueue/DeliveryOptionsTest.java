@@ -80,7 +80,7 @@ class DeliveryOptionsTest {
                         () -> WorkerOptions.of(1).maxRun(Duration.ZERO)),
                 refused(
                         "timeout is 400d: it is longer than zero and at most 365d",
-                        () -> Settings.duration("timeout", long400)));
+                        () -> SetterChecks.duration("timeout", long400)));
     }
 
     private static Arguments refused(String message, ThrowingCallable call) {

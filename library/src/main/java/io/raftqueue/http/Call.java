@@ -58,7 +58,7 @@ final class Call {
 
     // The fields from here on belong to the I/O thread.
     private byte[] body = NOTHING;
-    private @Nullable BodyReader reader;
+    private @Nullable RequestBody reader;
     private @Nullable CompletableFuture<Answer> pending;
     private @Nullable HangUpWatch watch;
     private @Nullable Runnable whenHungUp;
@@ -217,7 +217,7 @@ final class Call {
         }
         deadline = System.nanoTime() + inFlight.limits.bodyDeadline().toNanos();
         var reading =
-                new BodyReader(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new BodyReader.Outcome() {
+                new RequestBody(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new RequestBody.Outcome() {
                     @Override
                     public void arrived(byte[] bytes) {
                         body = bytes;

@@ -52,7 +52,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Answer> lease(Call call) {
-        Duration timeout = Deadlines.timeout(call, "max", "wait", "lease");
+        Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease");
         Duration lease = call.uri().duration("lease", SHORTEST_LEASE, LONGEST_LEASE, Duration.ZERO);
         return queues.<Deliveries<EncodedMessage>>receive(
                         call,
@@ -115,7 +115,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     /** The body may have messages to send in the same step: {@code {"sends":[{"queue":"mails","payload":"hi"}]}}. */
     private CompletableFuture<Answer> ack(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         if (Json.saysNothing(call.body())) {
             return settle(call, timeout, Settlement.ack());
         }
@@ -136,7 +136,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     private void settles(Routes routes, String verb, Function<Call, Settlement> how, String... parameters) {
         routes.on("POST", "/queues/{}/deliveries/{}/" + verb, call -> {
-            Duration timeout = Deadlines.timeout(call, parameters);
+            Duration timeout = TimeParameters.timeout(call, parameters);
             Unsupported.refuseBody(call);
             return settle(call, timeout, how.apply(call));
         });
@@ -166,7 +166,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Answer> ackAll(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         List<String> receipts;
         try {
             receipts = receipts(call.body());
@@ -212,7 +212,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Answer> requeue(Call call) {
-        Duration timeout = Deadlines.timeout(call, "id", "max");
+        Duration timeout = TimeParameters.timeout(call, "id", "max");
         long id = call.uri().id("id");
         int max = call.uri().number("max", 1, Integer.MAX_VALUE / 10, 0);
         if ((id == 0) == (max == 0)) {
@@ -230,7 +230,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Answer> delete(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         Unsupported.refuseConditions(call);
         long id = Uri.id("id", call.uri().path().get(3));
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);

@@ -32,7 +32,7 @@ final class InFlight {
 
     private final AtomicLongArray answers = new AtomicLongArray(600);
 
-    final Pace largeBodies = BodyReader.pace();
+    final Pace largeBodies = RequestBody.pace();
     final Pace lingering = Lingering.pace();
     private volatile boolean closing;
 

@@ -78,13 +78,13 @@ record OperatorRoutes(RaftNode node, InFlight inFlight, Guard guard) {
     }
 
     private CompletableFuture<Answer> remove(Call call) {
-        Duration timeout = Deadlines.timeout(call, "force");
+        Duration timeout = TimeParameters.timeout(call, "force");
         boolean force = call.uri().flag("force");
         return node.remove(call.uri().path().get(1), force, timeout).thenApply(nothing -> Answer.empty(204));
     }
 
     private CompletableFuture<Answer> lead(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         return node.lead(call.uri().path().get(1), timeout).thenApply(nothing -> Answer.empty(204));
     }
 

@@ -80,7 +80,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Answer> send(Call call) {
-        Duration timeout = Deadlines.timeout(call, "group", "delay", "ttl");
+        Duration timeout = TimeParameters.timeout(call, "group", "delay", "ttl");
         SendOptions options = SendJson.options(call);
         String given = call.header("Content-Type");
         if (given != null && !CONTENT_TYPE.matcher(given).matches()) {
@@ -96,7 +96,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Answer> sendAll(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         Unsupported.refuseIdempotencyKey(call);
         BatchJson batch = BatchJson.of(call.takeBody());
         ReadAs readAs = batch.readAs();
@@ -118,7 +118,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     private CompletableFuture<Answer> receive(Call call) {
         return receive(
                         call,
-                        Deadlines.timeout(call, "max", "wait"),
+                        TimeParameters.timeout(call, "max", "wait"),
                         (queue, max, time) -> queue.pollAsync(max, time),
                         TakenMessages::putBack,
                         taken -> taken.messages().isEmpty())
@@ -137,7 +137,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
             Receiver.Asking<B> asking,
             Receiver.GivingBack<B> givingBack,
             Predicate<B> isEmpty) {
-        Duration wait = Deadlines.waiting(call);
+        Duration wait = TimeParameters.waiting(call);
         int max = call.uri().number("max", 1, MOST_AT_ONCE, 1);
         Unsupported.refuseIdempotencyKey(call);
         Unsupported.refuseBody(call);
@@ -156,7 +156,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Answer> browse(Call call) {
-        Duration timeout = Deadlines.timeout(call, "from", "limit", "state");
+        Duration timeout = TimeParameters.timeout(call, "from", "limit", "state");
         long from = call.uri().id("from");
         int limit = call.uri().number("limit", 1, MOST_AT_ONCE, 10);
         Set<MessageState> states = DeliveryRoutes.states(call);
@@ -196,7 +196,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Answer> purge(Call call) {
-        Duration timeout = Deadlines.timeout(call, "state");
+        Duration timeout = TimeParameters.timeout(call, "state");
         boolean dead = "dead".equals(call.uri().parameter("state"));
         if (!dead && call.uri().parameter("state") != null) {
             throw Problem.MALFORMED.refuse(
@@ -269,7 +269,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Answer> configure(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         Unsupported.refuseConditions(call);
         String name = name(call);
         UnaryOperator<QueueSettings> change;
@@ -284,7 +284,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Answer> delete(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         Unsupported.refuseConditions(call);
         String name = name(call);
         return node.deleteQueue(name, timeout).thenApply(was -> {

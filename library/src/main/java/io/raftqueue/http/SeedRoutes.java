@@ -45,7 +45,7 @@ final class SeedRoutes {
     }
 
     private CompletableFuture<Answer> send(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         Unsupported.refuseIdempotencyKey(call);
         Comment comment;
         try {
@@ -60,8 +60,8 @@ final class SeedRoutes {
     }
 
     private CompletableFuture<Answer> receive(Call call) {
-        Duration timeout = Deadlines.timeout(call, "wait");
-        Duration wait = Deadlines.waiting(call);
+        Duration timeout = TimeParameters.timeout(call, "wait");
+        Duration wait = TimeParameters.waiting(call);
         Unsupported.refuseIdempotencyKey(call);
         call.within(timeout.plus(wait));
         return new Receiver<>(
@@ -109,7 +109,7 @@ final class SeedRoutes {
     }
 
     private CompletableFuture<Answer> join(Call call) {
-        Duration timeout = Deadlines.timeout(call);
+        Duration timeout = TimeParameters.timeout(call);
         Newcomer newcomer;
         try {
             newcomer = newcomer(call.body());

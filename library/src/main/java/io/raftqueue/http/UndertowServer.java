@@ -67,7 +67,7 @@ record UndertowServer(
             .set(UndertowOptions.MAX_HEADERS, MOST_HEADERS)
             .set(UndertowOptions.MAX_PARAMETERS, 100)
             .set(UndertowOptions.MAX_COOKIES, 100)
-            // BodyReader limits the bodies.
+            // RequestBody limits the bodies.
             .set(UndertowOptions.MAX_ENTITY_SIZE, -1L)
             .set(UndertowOptions.REQUEST_PARSE_TIMEOUT, 10_000)
             .set(UndertowOptions.NO_REQUEST_TIMEOUT, NO_REQUEST_MILLIS)

@@ -90,12 +90,12 @@ class CuresOfTheNodeTest {
         A_BAD_MESSAGE_TAKES_ITS_NEIGHBOURS_WITH_IT(
                 "node.WorkerBatchesTest#aBadMessageMakesNoDeadLettersOfItsNeighbours",
                 change(
-                        "node/Arrivals",
+                        "node/UnbegunMessages",
                         "HandlerFailures.isLast(settings, message.deliveryCount())",
                         "settings.paused()")),
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
-                change("queue/Sends", "message.mark(0, queues.rules().marksTraces())", "message.mark(0, true)")),
+                change("queue/SendRules", "message.mark(0, queues.rules().marksTraces())", "message.mark(0, true)")),
         WHAT_A_DRAIN_COULD_NOT_ADD_IS_GONE(
                 "node.QueueViewTest#whatTheTargetOfADrainRefusesIsNotLost",
                 change(

@@ -32,7 +32,7 @@ final class Demo implements AutoCloseable {
 
     private final PrintWriter out;
     private final NodeClient client = new NodeClient(TIMEOUT);
-    private final List<Server> servers = new ArrayList<>();
+    private final List<RunningNode> servers = new ArrayList<>();
     private final List<Settings> nodes = new ArrayList<>();
     private final Path directory;
     private boolean asExpected = true;
@@ -102,7 +102,7 @@ final class Demo implements AutoCloseable {
         if (closed) {
             throw CommandFailure.runtime("the demo was stopped while it started");
         }
-        servers.add(Server.start(settings, new NodeListener() {}));
+        servers.add(RunningNode.start(settings, new NodeListener() {}));
         say("  %s  raft %s  http http://%s%s"
                 .formatted(
                         settings.id(),
@@ -197,7 +197,7 @@ final class Demo implements AutoCloseable {
             return;
         }
         closed = true;
-        servers.forEach(Server::close);
+        servers.forEach(RunningNode::close);
         try {
             Files.walkFileTree(directory, new SimpleFileVisitor<>() {
                 @Override

@@ -30,7 +30,7 @@ final class NodeRun implements NodeListener {
         thread.setDaemon(true);
         return thread;
     });
-    private volatile @Nullable Server server;
+    private volatile @Nullable RunningNode server;
     private volatile @Nullable Thread joining;
 
     NodeRun(Settings settings) {
@@ -41,7 +41,7 @@ final class NodeRun implements NodeListener {
     int run() {
         Shutdown shutdown = Shutdown.onSignal(this::close);
         try {
-            Server started = Server.start(settings, this);
+            RunningNode started = RunningNode.start(settings, this);
             server = started;
             tellStart(started);
             new IdleMemory().giveBackRegularly(scheduler);
@@ -58,7 +58,7 @@ final class NodeRun implements NodeListener {
         }
     }
 
-    private void tellStart(Server started) {
+    private void tellStart(RunningNode started) {
         LOG.info(
                 "{} data {}, raft {}, http {}://{}",
                 settings.id(),
@@ -86,12 +86,12 @@ final class NodeRun implements NodeListener {
         }
     }
 
-    private void tellFoundingLater(Server started, String told) {
+    private void tellFoundingLater(RunningNode started, String told) {
         var unused = scheduler.schedule(() -> tellFounding(started, told), FOUNDING_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Tells for which nodes of {@code -members} this one waits, and again when it waits for others. */
-    private void tellFounding(Server started, String told) {
+    private void tellFounding(RunningNode started, String told) {
         NodeStatus status = started.node().status();
         if (status.clusterId() == null && !status.failed()) {
             String reason = String.join("; ", status.notReady());
@@ -102,7 +102,7 @@ final class NodeRun implements NodeListener {
         }
     }
 
-    private void joinThrough(Server started, HostPort through) {
+    private void joinThrough(RunningNode started, HostPort through) {
         var join = new JoinThrough(settings, through, started.node(), started.startedAsVoter(), this::leave);
         var thread = new Thread(join, "join");
         thread.setDaemon(true);
@@ -144,7 +144,7 @@ final class NodeRun implements NodeListener {
         if (join != null) {
             join.interrupt();
         }
-        Server running = server;
+        RunningNode running = server;
         if (running != null) {
             running.close();
         }

@@ -40,7 +40,7 @@ class FreeAddressTest {
             return connections;
         });
         for (int i = 0; i < 2_000; i++) {
-            Server.checkFree("-haddr", address);
+            RunningNode.checkFree("-haddr", address);
         }
         over.set(true);
         assertThat(letIn.join()).isZero();
@@ -50,7 +50,7 @@ class FreeAddressTest {
     void anAddressWhereSomebodyListensIsNotFree() throws Exception {
         try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             HostPort address = hostPort(other.getLocalPort());
-            assertThatThrownBy(() -> Server.checkFree("-haddr", address))
+            assertThatThrownBy(() -> RunningNode.checkFree("-haddr", address))
                     .isInstanceOf(CommandFailure.class)
                     .hasMessageContaining("cannot listen on -haddr=" + address);
         }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Raft, as in the paper and Ongaro's thesis, without threads, clock, I/O or randomness of its own. One thread calls it
- * with events and the time; its effects go to {@link RaftStorage}, {@link Outbox} and {@link ConsensusListener}.
+ * with events and the time; its effects go to {@link RaftStorage}, {@link RaftOutbox} and {@link ConsensusListener}.
  *
  * <p>That thread hands in every input that waits ({@link #receive}, {@link #propose}, {@link #durableAdvanced},
  * {@link #tick} at least every 20 ms, …), then calls {@link #flush} once. Flush appends proposals, and sends entries
@@ -24,20 +24,20 @@ public final class Consensus {
             ConsensusOptions options,
             UUID self,
             RaftStorage storage,
-            Outbox outbox,
+            RaftOutbox outbox,
             ConsensusListener listener,
             RandomGenerator random) {
-        this(options, self, storage, outbox, listener, random, new Rules());
+        this(options, self, storage, outbox, listener, random, new RaftRules());
     }
 
     Consensus(
             ConsensusOptions options,
             UUID self,
             RaftStorage storage,
-            Outbox outbox,
+            RaftOutbox outbox,
             ConsensusListener listener,
             RandomGenerator random,
-            Rules rules) {
+            RaftRules rules) {
         this.server = new Server(options, self, storage, outbox, listener, random, rules);
     }
 

@@ -11,14 +11,14 @@ final class Server {
     final RaftStorage storage;
     final ConsensusListener listener;
     final RandomGenerator random;
-    final Rules rules;
+    final RaftRules rules;
     final Configurations configurations = new Configurations();
     final ClusterTime time;
     final Election election;
     final FollowerLog followerLog;
     final Reads reads;
     final Inbox inbox;
-    private final Outbox outbox;
+    private final RaftOutbox outbox;
     private @Nullable SnapshotPoint snapshot;
 
     long now;
@@ -37,10 +37,10 @@ final class Server {
             ConsensusOptions options,
             UUID self,
             RaftStorage storage,
-            Outbox outbox,
+            RaftOutbox outbox,
             ConsensusListener listener,
             RandomGenerator random,
-            Rules rules) {
+            RaftRules rules) {
         this.options = options;
         this.self = self;
         this.storage = storage;

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.Replica;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class Browse implements Iterator<EncodedMessage> {
     static final int ONE_MOMENT = 4_096;
 
-    private static final Set<MessageState> READY = Set.of(MessageState.READY);
+    private static final Set<StoredState> READY = Set.of(StoredState.READY);
 
     private final Replica replica;
     private final String queue;

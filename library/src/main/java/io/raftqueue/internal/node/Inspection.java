@@ -29,7 +29,7 @@ final class Inspection<T> {
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, as applied here. */
     List<MessageStatus<T>> messages(Set<MessageState> states, long fromId, int limit) {
-        Set<io.raftqueue.internal.queue.MessageState> wanted = stored(states);
+        Set<io.raftqueue.internal.queue.StoredState> wanted = stored(states);
         var shown = new Decoded<MessageStatus<T>>(queue.undecodable);
         long from = Math.max(0, fromId);
         long end = Long.MAX_VALUE;
@@ -66,7 +66,7 @@ final class Inspection<T> {
                 reason(message.state()));
     }
 
-    static MessageStatus.@Nullable Reason reason(io.raftqueue.internal.queue.MessageState state) {
+    static MessageStatus.@Nullable Reason reason(io.raftqueue.internal.queue.StoredState state) {
         return switch (state) {
             case FAILED -> MessageStatus.Reason.FAILED;
             case REJECTED -> MessageStatus.Reason.REJECTED;
@@ -76,7 +76,7 @@ final class Inspection<T> {
     }
 
     /** The error of a dead letter for which no worker gave one. */
-    static @Nullable String defaultError(io.raftqueue.internal.queue.MessageState state) {
+    static @Nullable String defaultError(io.raftqueue.internal.queue.StoredState state) {
         return switch (state) {
             case FAILED -> "its worker gave no reason, or its last lease ran out before its worker answered";
             case EXPIRED -> "its time to live ended";
@@ -94,7 +94,7 @@ final class Inspection<T> {
         }
     }
 
-    static MessageState shown(io.raftqueue.internal.queue.MessageState state) {
+    static MessageState shown(io.raftqueue.internal.queue.StoredState state) {
         return switch (state) {
             case READY -> MessageState.READY;
             case LEASED -> MessageState.LEASED;
@@ -103,9 +103,9 @@ final class Inspection<T> {
         };
     }
 
-    static Set<io.raftqueue.internal.queue.MessageState> stored(Set<MessageState> states) {
-        var stored = EnumSet.noneOf(io.raftqueue.internal.queue.MessageState.class);
-        for (io.raftqueue.internal.queue.MessageState state : io.raftqueue.internal.queue.MessageState.values()) {
+    static Set<io.raftqueue.internal.queue.StoredState> stored(Set<MessageState> states) {
+        var stored = EnumSet.noneOf(io.raftqueue.internal.queue.StoredState.class);
+        for (io.raftqueue.internal.queue.StoredState state : io.raftqueue.internal.queue.StoredState.values()) {
             if (states.contains(shown(state))) {
                 stored.add(state);
             }

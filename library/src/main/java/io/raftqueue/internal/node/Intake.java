@@ -53,7 +53,7 @@ final class Intake<T> {
     private final Set<Ask> asked = new LinkedHashSet<>();
 
     /** Messages for which no thread was asked for yet. */
-    private final Arrivals<T> arrived;
+    private final UnbegunMessages<T> arrived;
 
     private final LimitedWarnings refusals = new LimitedWarnings(1, LOG::warn);
 
@@ -72,7 +72,7 @@ final class Intake<T> {
         this.timer = queue.node.threads.timer;
         this.answers = answers;
         this.threads = threads;
-        this.arrived = new Arrivals<>(worker, queue, work);
+        this.arrived = new UnbegunMessages<>(worker, queue, work);
         this.concurrency = worker.options.concurrency();
     }
 

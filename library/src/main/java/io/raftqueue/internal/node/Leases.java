@@ -18,7 +18,7 @@ import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.DeliveryCommand.Ending;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -259,7 +259,7 @@ final class Leases<T> {
     CompletableFuture<List<Long>> ack(long queueUid, DeliveryCommand.Delivery delivery, Consumer<Sends> sends) {
         var gathered = new SendsWithAck(node);
         sends.accept(gathered);
-        List<SendCommand.To> all = gathered.all();
+        List<SendingCommand.To> all = gathered.all();
         if (all.isEmpty()) {
             return settle(queueUid, List.of(delivery), Settlement.ack()).thenApply(stale -> {
                 if (!stale.isEmpty()) {
@@ -275,7 +275,7 @@ final class Leases<T> {
                     + queue.name() + " was not acknowledged, and nothing was sent: the sends have " + bytes
                     + " bytes in all, more than the limit of " + SendsWithAck.MOST_BYTES));
         }
-        return queue.submit(new SendCommand.AckAndSend(queue.name(), queueUid, delivery, all))
+        return queue.submit(new SendingCommand.AckAndSend(queue.name(), queueUid, delivery, all))
                 .thenApply(result -> {
                     if (result instanceof Result.SentEach sent) {
                         return sent.ids();

@@ -28,7 +28,7 @@ import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.remote.ClientService;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.text.TimeText;
@@ -166,20 +166,22 @@ final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, Clien
                 && options.delay() == null
                 && options.timeToLive() == null;
         return submit(
-                plain ? new Command.Send(name, body) : new SendCommand.SendEach(name, List.of(sending(body, options))));
+                plain
+                        ? new Command.Send(name, body)
+                        : new SendingCommand.SendEach(name, List.of(sending(body, options))));
     }
 
-    private SendCommand.Sending sending(MessageBody body, SendOptions options) {
+    private SendingCommand.Sending sending(MessageBody body, SendOptions options) {
         return sending(body, options, 0);
     }
 
-    private SendCommand.Sending sending(MessageBody body, SendOptions options, int number) {
+    private SendingCommand.Sending sending(MessageBody body, SendOptions options, int number) {
         long delay = options.delay() == null ? -1 : QueueSetting.millis(options.delay());
         long timeToLive = options.timeToLive() == null ? -1 : QueueSetting.millis(options.timeToLive());
         if (!node.stateDecides() && node.settingValues(name).expiresFirst(options.group() != null, delay, timeToLive)) {
             throw node.expiresFirst(name, number);
         }
-        return new SendCommand.Sending(body, delay, timeToLive);
+        return new SendingCommand.Sending(body, delay, timeToLive);
     }
 
     /** The ids of the messages that were sent. */
@@ -224,12 +226,12 @@ final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, Clien
     }
 
     /** A message for this queue that is sent with an ack elsewhere. */
-    SendCommand.To to(T payload, SendOptions options) {
+    SendingCommand.To to(T payload, SendOptions options) {
         if (options.key() != null) {
             throw new IllegalArgumentException(
                     "with an ack a message has no key: the ack happens once, and so do its sends");
         }
-        return new SendCommand.To(name, sending(payloads.encode(payload, options), options));
+        return new SendingCommand.To(name, sending(payloads.encode(payload, options), options));
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,7 +13,7 @@ final class SendsWithAck implements Sends {
     static final long MOST_BYTES = 16 << 20;
 
     private final ReplicatedNode node;
-    private final List<SendCommand.To> all = new ArrayList<>();
+    private final List<SendingCommand.To> all = new ArrayList<>();
     private boolean over;
 
     SendsWithAck(ReplicatedNode node) {
@@ -21,7 +21,7 @@ final class SendsWithAck implements Sends {
     }
 
     /** Ends the collection, and returns what it has. */
-    synchronized List<SendCommand.To> all() {
+    synchronized List<SendingCommand.To> all() {
         over = true;
         return List.copyOf(all);
     }
@@ -37,7 +37,7 @@ final class SendsWithAck implements Sends {
             throw new IllegalArgumentException(to + " is no queue of " + node
                     + ": what is sent with an ack goes through the node that leased the message");
         }
-        SendCommand.To message = queue.to(payload, options);
+        SendingCommand.To message = queue.to(payload, options);
         synchronized (this) {
             if (over) {
                 throw new IllegalStateException("not sent to " + to + ": the function that collects what is sent with"

@@ -5,9 +5,9 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.BackupRestore;
 import io.raftqueue.internal.replica.Recovery;
 import io.raftqueue.internal.replica.StoppedReplica;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A node that does not run: only its directory is there. */
 public final class StoppedNode implements NodeDirectory {
-    private static final Set<MessageState> ALL = EnumSet.allOf(MessageState.class);
+    private static final Set<StoredState> ALL = EnumSet.allOf(StoredState.class);
     private static final int PAGE = 4_096;
 
     private final Path directory;

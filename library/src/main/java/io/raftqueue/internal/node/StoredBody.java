@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.Replica;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +23,7 @@ record StoredBody(StoredMessage message, MessageBody body) {
      * @throws RuntimeException when it is there and cannot be read
      */
     static @Nullable StoredBody read(
-            Replica replica, String queue, long queueUid, Set<MessageState> states, StoredMessage found) {
+            Replica replica, String queue, long queueUid, Set<StoredState> states, StoredMessage found) {
         StoredMessage message = found;
         while (true) {
             try {
@@ -42,7 +42,7 @@ record StoredBody(StoredMessage message, MessageBody body) {
     }
 
     private static @Nullable StoredMessage find(
-            Replica replica, String queue, long queueUid, Set<MessageState> states, long id) {
+            Replica replica, String queue, long queueUid, Set<StoredState> states, long id) {
         Replica.Messages now = Calls.await(replica.messages(queue, states, id, 1));
         List<StoredMessage> first = now.messages();
         return now.queueUid() == queueUid && !first.isEmpty() && first.get(0).id() == id ? first.get(0) : null;

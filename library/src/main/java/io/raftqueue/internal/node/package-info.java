@@ -19,7 +19,7 @@
  *   <li>{@code Leases} and {@code LeasedMessage}: the messages that this node leased. {@code Receipts} identifies them
  *       for other processes.
  *   <li>{@code HandlingWorker}: runs a handler for each message, or for a batch of them: its {@code HandlerRun}. Its parts
- *       ask for messages ({@code Intake}) and make batches of them ({@code Arrivals}), extend the leases meanwhile
+ *       ask for messages ({@code Intake}) and make batches of them ({@code UnbegunMessages}), extend the leases meanwhile
  *       ({@code HandlerLeases}), report what a handler throws ({@code HandlerFailures}), settle the messages
  *       ({@code Settling}), and wait for handlers at the end ({@code Draining}). {@code Traces} runs a handler in the trace
  *       of its message.

@@ -5,8 +5,8 @@ import java.util.function.LongSupplier;
 /** The batch that is being applied, for the commands in it. */
 final class BatchContext {
     final Queues queues;
-    final Sends sends;
-    final Deliveries deliveries;
+    final SendRules sends;
+    final DeliveryRules deliveries;
     final ChangeRuns runs;
 
     /** Supplies new uids for queues and bodies. */
@@ -18,7 +18,8 @@ final class BatchContext {
     /** Where the bodies of the command being applied begin in the batch. */
     int slot;
 
-    BatchContext(Queues queues, Sends sends, Deliveries deliveries, ChangeRuns runs, LongSupplier uids, long time) {
+    BatchContext(
+            Queues queues, SendRules sends, DeliveryRules deliveries, ChangeRuns runs, LongSupplier uids, long time) {
         this.queues = queues;
         this.sends = sends;
         this.deliveries = deliveries;

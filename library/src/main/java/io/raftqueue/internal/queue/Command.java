@@ -28,7 +28,7 @@ public sealed interface Command
                 Command.DeleteQueue,
                 ClientCommand,
                 DeliveryCommand,
-                SendCommand {
+                SendingCommand {
     /** The name of its queue. */
     String queue();
 

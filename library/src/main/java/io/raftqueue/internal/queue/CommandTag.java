@@ -30,9 +30,9 @@ enum CommandTag {
     PURGE_DEAD(16, 5, (queue, in, bodies) -> new DeliveryCommand.PurgeDead(queue)),
     REWRITE(17, 5, DeliveryCommand.Rewrite::read),
     PASS_TIME(18, 5, (queue, in, bodies) -> new DeliveryCommand.PassTime(queue)),
-    SEND_EACH(19, 5, SendCommand.SendEach::read),
-    ACK_AND_SEND(20, 5, SendCommand.AckAndSend::read),
-    ACK_AND_SEND_TIMED(21, 5, SendCommand.AckAndSend::readTimed),
+    SEND_EACH(19, 5, SendingCommand.SendEach::read),
+    ACK_AND_SEND(20, 5, SendingCommand.AckAndSend::read),
+    ACK_AND_SEND_TIMED(21, 5, SendingCommand.AckAndSend::readTimed),
     DELETE_DEAD(22, 6, (queue, in, bodies) -> new DeliveryCommand.Delete(queue, in.getNumber("id"), true)),
     EXTEND_AS_SET(23, 6, DeliveryCommand.Extend::readAsSet),
     OF_CLIENT(24, 6, ClientCommand::read);

@@ -20,7 +20,7 @@ public sealed interface DeliveryCommand extends Command {
      * A command that settles deliveries. All of them are stale when their queue was deleted, even if it was created
      * again.
      */
-    sealed interface OfDeliveries extends DeliveryCommand permits Ack, Nack, Extend, SendCommand.AckAndSend {
+    sealed interface OfDeliveries extends DeliveryCommand permits Ack, Nack, Extend, SendingCommand.AckAndSend {
         long queueUid();
 
         List<Delivery> deliveries();

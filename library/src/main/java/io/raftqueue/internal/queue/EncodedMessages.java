@@ -1,6 +1,6 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.SendCommand.Sending;
+import io.raftqueue.internal.queue.SendingCommand.Sending;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -106,7 +106,7 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
             var messages = new EncodedMessages(encoded.size(), at -> new WireReader("message", encoded.get(at)));
             return plain
                     ? new Command.SendAll(queue, messages)
-                    : new SendCommand.SendEach(queue, new WithTimes(messages, times));
+                    : new SendingCommand.SendEach(queue, new WithTimes(messages, times));
         }
     }
 }

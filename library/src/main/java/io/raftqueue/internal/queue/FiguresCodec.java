@@ -107,7 +107,7 @@ public final class FiguresCodec {
                 in.getNumber("id"),
                 in.getNumber("body queue"),
                 in.getNumber("id of a body"),
-                MessageState.of(in.getByte()),
+                StoredState.of(in.getByte()),
                 in.getFlag(),
                 in.getNumber("end of a lease or delay"),
                 in.getNumber("end of a life"),

@@ -29,12 +29,12 @@ final class Group {
 
     void add(Tracked message) {
         living.put(message.id, message);
-        leased += message.state == MessageState.LEASED ? 1 : 0;
+        leased += message.state == StoredState.LEASED ? 1 : 0;
     }
 
     void remove(Tracked message) {
         living.remove(message.id);
-        leased -= message.state == MessageState.LEASED ? 1 : 0;
+        leased -= message.state == StoredState.LEASED ? 1 : 0;
     }
 
     boolean isEmpty() {
@@ -45,6 +45,6 @@ final class Group {
     @Nullable
     Tracked next() {
         Map.Entry<Long, Tracked> first = living.firstEntry();
-        return first != null && leased == 0 && first.getValue().state == MessageState.READY ? first.getValue() : null;
+        return first != null && leased == 0 && first.getValue().state == StoredState.READY ? first.getValue() : null;
     }
 }

@@ -40,7 +40,7 @@ final class InterimLevels {
             long id = in.getVarint(1, Long.MAX_VALUE, "id");
             long entry = in.getVarint(1, Long.MAX_VALUE, "entry of a delivery");
             long mark = in.getLong();
-            int sends = in.getCount(1, SendCommand.AckAndSend.MOST_SENDS, 1, "number of sends");
+            int sends = in.getCount(1, SendingCommand.AckAndSend.MOST_SENDS, 1, "number of sends");
             List<Long> sent = new ArrayList<>(sends);
             for (int j = 0; j < sends; j++) {
                 sent.add(in.getVarint(1, Long.MAX_VALUE, "id"));

@@ -144,7 +144,7 @@ final class Queue {
         }
         long id = nextId();
         Tracked itself = new Tracked(id, uid, nextBody(), message.payload().length, message.sentAtMillis());
-        itself.state = wait == 0 ? MessageState.READY : MessageState.DELAYED;
+        itself.state = wait == 0 ? StoredState.READY : StoredState.DELAYED;
         itself.until = wait == 0 ? 0 : time + wait;
         itself.expires = expires;
         itself.timeToLive = timeToLive;
@@ -269,7 +269,7 @@ final class Queue {
         while (id < Long.MAX_VALUE && expired < most) {
             if (keep) {
                 Tracked message = trackOne(id);
-                message.state = MessageState.EXPIRED;
+                message.state = StoredState.EXPIRED;
                 message.fenced = true;
                 tracked.add(message);
                 counters.setAside++;
@@ -354,7 +354,7 @@ final class Queue {
             left(message, false, runs);
             count++;
         }
-        tracked.inOrder().forEach(message -> message.purged = message.state == MessageState.LEASED);
+        tracked.inOrder().forEach(message -> message.purged = message.state == StoredState.LEASED);
         while (!range.isEmpty()) {
             leaveRange(range.firstId(), range.neighbours(), runs);
         }
@@ -386,7 +386,7 @@ final class Queue {
         return new QueueFigures(
                 name,
                 uid,
-                range.count() + tracked.count(MessageState.READY),
+                range.count() + tracked.count(StoredState.READY),
                 bytes(),
                 head == null ? range.firstId() : head.id,
                 nextId(),
@@ -396,8 +396,8 @@ final class Queue {
                 counters.putBack,
                 counters.refused,
                 new QueueFigures.Deliveries(
-                        tracked.count(MessageState.LEASED),
-                        tracked.count(MessageState.DELAYED),
+                        tracked.count(StoredState.LEASED),
+                        tracked.count(StoredState.DELAYED),
                         tracked.dead(),
                         tracked.blocked(),
                         counters.acked,
@@ -409,18 +409,18 @@ final class Queue {
     }
 
     /** Up to {@code limit} messages in these states, those from {@code fromId} on, in order. */
-    List<StoredMessage> messages(Set<MessageState> states, long fromId, int limit) {
+    List<StoredMessage> messages(Set<StoredState> states, long fromId, int limit) {
         List<StoredMessage> found = new ArrayList<>();
         Iterator<Tracked> known = tracked.from(fromId, states).iterator();
         Tracked next = nextIn(states, known);
-        long ofRange = states.contains(MessageState.READY) ? range.next(fromId) : nextId();
+        long ofRange = states.contains(StoredState.READY) ? range.next(fromId) : nextId();
         while (found.size() < limit) {
             long end = next == null ? nextId() : Math.min(nextId(), next.id);
             if (ofRange < end) {
                 found.add(bodies.ofRange(ofRange).expiring(range.expires(ofRange)));
                 ofRange = range.next(ofRange + 1);
             } else if (next != null) {
-                boolean blocked = next.state == MessageState.READY && !tracked.isAvailable(next);
+                boolean blocked = next.state == StoredState.READY && !tracked.isAvailable(next);
                 found.add(StoredMessage.of(next, blocked, bodies.later.uid()));
                 next = nextIn(states, known);
             } else {
@@ -430,7 +430,7 @@ final class Queue {
         return found;
     }
 
-    private static @Nullable Tracked nextIn(Set<MessageState> states, Iterator<Tracked> messages) {
+    private static @Nullable Tracked nextIn(Set<StoredState> states, Iterator<Tracked> messages) {
         while (messages.hasNext()) {
             Tracked next = messages.next();
             if (states.contains(next.state)) {

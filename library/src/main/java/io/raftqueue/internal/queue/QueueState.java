@@ -277,11 +277,11 @@ public final class QueueState {
 
     /** Up to {@code limit} ready messages, those with ids from {@code fromId} on, in order. */
     public List<StoredMessage> waiting(String queue, long fromId, int limit) {
-        return messages(queue, EnumSet.of(MessageState.READY), fromId, limit);
+        return messages(queue, EnumSet.of(StoredState.READY), fromId, limit);
     }
 
     /** Up to {@code limit} messages in these states, those with ids from {@code fromId} on, in order. */
-    public List<StoredMessage> messages(String queue, Set<MessageState> states, long fromId, int limit) {
+    public List<StoredMessage> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         Queue found = queues.find(queue);
         return found == null ? List.of() : found.messages(states, fromId, limit);
     }

@@ -55,7 +55,7 @@ final class Queues {
 
     final StretchBudget stretches = new StretchBudget();
 
-    private Sends sends = new Sends(this);
+    private SendRules sends = new SendRules(this);
 
     /**
      * Before that time, {@link #pass} has nothing to do. Not part of the state: a restored one finds it again with its
@@ -133,7 +133,7 @@ final class Queues {
         List<Result> results = new ArrayList<>(batch.commands().size());
         ChangeRuns runs = new ChangeRuns(changes, index);
         LongSupplier uids = () -> nextUid++;
-        var deliveries = new Deliveries(
+        var deliveries = new DeliveryRules(
                 index,
                 time,
                 batch.node(),
@@ -185,8 +185,8 @@ final class Queues {
         return byName.values().stream()
                 .filter(queue -> queue.uid() == leased.queueUid())
                 .findFirst()
-                .map(queue -> Deliveries.open(queue, leased))
-                .orElseGet(() -> Deliveries.none(leased.queueUid()));
+                .map(queue -> DeliveryRules.open(queue, leased))
+                .orElseGet(() -> DeliveryRules.none(leased.queueUid()));
     }
 
     private static Result withoutQueue(Command command, BatchContext context) {
@@ -204,7 +204,7 @@ final class Queues {
     }
 
     /** Ends what lasts for a time: leases, delays and lives of messages, and what is known of older sends and acks. */
-    private void pass(long index, long time, Deliveries deliveries) {
+    private void pass(long index, long time, DeliveryRules deliveries) {
         settled.pass(index, time, rules.limits().settledLeaving());
         for (Queue queue : byName.values()) {
             if (queue.nextDue() <= time && deliveries.pass(queue)) {
@@ -276,7 +276,7 @@ final class Queues {
         queues.idFloor = in.getVarint(1, Long.MAX_VALUE, "id floor");
         if (level > 1) {
             queues.secret = in.getVarint(0, Long.MAX_VALUE, "secret");
-            queues.sends = new Sends(queues, Keys.read(in, queues, version));
+            queues.sends = new SendRules(queues, Keys.read(in, queues, version));
         }
         if (interim != null) {
             interim.readAcks(in, version);

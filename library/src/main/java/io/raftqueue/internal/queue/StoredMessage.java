@@ -17,7 +17,7 @@ public record StoredMessage(
         long id,
         long bodyQueue,
         long body,
-        MessageState state,
+        StoredState state,
         boolean blocked,
         long until,
         long expires,
@@ -28,7 +28,7 @@ public record StoredMessage(
 
     /** A ready message that was never delivered. */
     public StoredMessage(long id, long bodyQueue, long body) {
-        this(id, bodyQueue, body, MessageState.READY, false, 0, 0, 0, null, 0, 0);
+        this(id, bodyQueue, body, StoredState.READY, false, 0, 0, 0, null, 0, 0);
     }
 
     /** The same, with the end of its time to live. */

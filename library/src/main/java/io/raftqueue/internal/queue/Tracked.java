@@ -17,7 +17,7 @@ final class Tracked {
 
     long body;
 
-    MessageState state = MessageState.READY;
+    StoredState state = StoredState.READY;
 
     /** Cluster time when its lease or its delay ends; 0 if it has neither. */
     long until;

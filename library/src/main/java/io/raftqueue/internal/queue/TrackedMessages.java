@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The messages of one queue that have a {@link Tracked} each: by id, by state, and by the time of their next change.
  */
 final class TrackedMessages {
-    private static final int KINDS = MessageState.values().length;
+    private static final int KINDS = StoredState.values().length;
 
     // Flags that a snapshot adds to the number of the state.
     private static final int LATER = 8;
@@ -54,7 +54,7 @@ final class TrackedMessages {
     private final int[] counts = new int[KINDS];
     private long livingBytes;
 
-    int count(MessageState state) {
+    int count(StoredState state) {
         return counts[state.number()];
     }
 
@@ -64,7 +64,7 @@ final class TrackedMessages {
 
     /** How many are ready, but behind another message of their group. */
     int blocked() {
-        return count(MessageState.READY) - ready.size();
+        return count(StoredState.READY) - ready.size();
     }
 
     int groups() {
@@ -86,8 +86,8 @@ final class TrackedMessages {
     }
 
     /** Those in these states with ids from this one on, in order; others may be among them. */
-    Collection<Tracked> from(long id, Set<MessageState> states) {
-        return (MessageState.DEAD.containsAll(states) ? dead : byId)
+    Collection<Tracked> from(long id, Set<StoredState> states) {
+        return (StoredState.DEAD.containsAll(states) ? dead : byId)
                 .tailMap(id, true)
                 .values();
     }
@@ -155,7 +155,7 @@ final class TrackedMessages {
         List<Tracked> gone = new ArrayList<>();
         List<Tracked> others = new ArrayList<>();
         for (Tracked message : byId.values()) {
-            boolean stays = message.state == MessageState.LEASED || message.state.isDead();
+            boolean stays = message.state == StoredState.LEASED || message.state.isDead();
             (stays ? others : gone).add(message);
         }
         if (gone.size() > others.size()) {
@@ -178,7 +178,7 @@ final class TrackedMessages {
     }
 
     /** @param until when the new state ends by itself; 0 for never */
-    void change(Tracked message, MessageState state, long until) {
+    void change(Tracked message, StoredState state, long until) {
         forget(message);
         message.state = state;
         message.until = until;
@@ -187,8 +187,8 @@ final class TrackedMessages {
 
     void prolongLeases(long millis) {
         for (Tracked message : List.copyOf(byId.values())) {
-            if (message.state == MessageState.LEASED) {
-                change(message, MessageState.LEASED, message.until + millis);
+            if (message.state == StoredState.LEASED) {
+                change(message, StoredState.LEASED, message.until + millis);
             }
         }
     }
@@ -203,7 +203,7 @@ final class TrackedMessages {
             Group group = groups.computeIfAbsent(message.group, hash -> new Group());
             group.add(message);
             refresh(group);
-        } else if (message.state == MessageState.READY) {
+        } else if (message.state == StoredState.READY) {
             ready.put(message.id, message);
         }
         long at = dueAt(message);
@@ -227,10 +227,10 @@ final class TrackedMessages {
 
     /** When its lease, its delay or its life ends; 0 for never. */
     private static long dueAt(Tracked message) {
-        if (message.state.isDead() || message.state == MessageState.READY) {
+        if (message.state.isDead() || message.state == StoredState.READY) {
             return message.state.isDead() ? 0 : message.expires;
         }
-        boolean expiresFirst = message.state == MessageState.DELAYED && message.expires > 0;
+        boolean expiresFirst = message.state == StoredState.DELAYED && message.expires > 0;
         return expiresFirst ? Math.min(message.until, message.expires) : message.until;
     }
 
@@ -245,7 +245,7 @@ final class TrackedMessages {
             if (group.isEmpty()) {
                 groups.remove(message.group);
             }
-        } else if (message.state == MessageState.READY) {
+        } else if (message.state == StoredState.READY) {
             ready.remove(message.id);
         }
         long at = dueAt(message);
@@ -293,7 +293,7 @@ final class TrackedMessages {
                 out.putVarint(message.errorBody);
                 out.putVarint(message.errorBytes);
             }
-            if (message.state == MessageState.LEASED || message.state == MessageState.DELAYED) {
+            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED) {
                 out.putVarint(message.until);
             }
             if (message.expires > 0) {
@@ -348,8 +348,8 @@ final class TrackedMessages {
             message.purged = (flags & PURGED) != 0;
             message.again = (flags & AGAIN) != 0;
             message.fenced = (flags & FENCED) != 0;
-            message.state = MessageState.of(flags & 7);
-            if (message.state == MessageState.LEASED || message.state == MessageState.DELAYED) {
+            message.state = StoredState.of(flags & 7);
+            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED) {
                 message.until = in.getVarint(1, Long.MAX_VALUE, "end of a lease or delay");
             }
             if ((flags & EXPIRES) != 0) {

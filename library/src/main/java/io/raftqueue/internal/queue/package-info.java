@@ -5,16 +5,16 @@
  * <p>{@link io.raftqueue.internal.queue.QueueState} is the entry point. Read in this order:
  *
  * <ul>
- *   <li>{@code Command}, {@code SendCommand} and {@code DeliveryCommand}: the commands, each with its bytes and its
+ *   <li>{@code Command}, {@code SendingCommand} and {@code DeliveryCommand}: the commands, each with its bytes and its
  *       effect; {@code CommandCodec}: a batch of them as one Raft entry; {@code EncodedMessages}: the
  *       messages of a large one.
  *   <li>{@code Queues}: applies a batch, command by command; {@code Session}: ensures that a batch is applied once.
  *   <li>{@code Queue}: one queue. Most messages are a {@code Range} of ids, with the sums of each {@code Stretch} in
  *       {@code Backlog} and times to live in {@code Lifetimes}. Each other message has a {@code Tracked} in
  *       {@code TrackedMessages}. {@code Counters} count what happened to all.
- *   <li>{@code Deliveries}: leases, acks, failures, and the end of leases and delays; {@code Group}: one message of a
+ *   <li>{@code DeliveryRules}: leases, acks, failures, and the end of leases and delays; {@code Group}: one message of a
  *       group at a time.
- *   <li>{@code Sends}: sends, also those that are stored once, by a key in {@code Keys} or with an ack.
+ *   <li>{@code SendRules}: sends, also those that are stored once, by a key in {@code Keys} or with an ack.
  *   <li>{@code SettledDeliveries}: which ack may be repeated, because its answer was lost. {@code InterimLevels} reads
  *       older forms of it.
  *   <li>{@code Returnable}: which taken messages may be put back; {@code LastTaken}: what they had.

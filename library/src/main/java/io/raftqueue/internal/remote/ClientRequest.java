@@ -2,7 +2,7 @@ package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.MessageState;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
@@ -62,11 +62,11 @@ public sealed interface ClientRequest {
     }
 
     /** Up to {@code limit} messages of a queue in these states, with ids from {@code from} on. */
-    record Browse(String queue, Set<MessageState> states, long from, int limit) implements ClientRequest {
+    record Browse(String queue, Set<StoredState> states, long from, int limit) implements ClientRequest {
         @Override
         public void write(WireWriter out) {
             int bits = 0;
-            for (MessageState state : states) {
+            for (StoredState state : states) {
                 bits |= 1 << state.number();
             }
             out.putByte(4).putString(queue).putByte(bits).putVarint(from).putVarint(limit);
@@ -133,9 +133,9 @@ public sealed interface ClientRequest {
         return queues;
     }
 
-    private static Set<MessageState> states(int bits) {
-        Set<MessageState> states = EnumSet.noneOf(MessageState.class);
-        for (MessageState state : MessageState.values()) {
+    private static Set<StoredState> states(int bits) {
+        Set<StoredState> states = EnumSet.noneOf(StoredState.class);
+        for (StoredState state : StoredState.values()) {
             if ((bits & 1 << state.number()) != 0) {
                 states.add(state);
             }

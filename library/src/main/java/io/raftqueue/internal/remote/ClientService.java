@@ -11,11 +11,11 @@ import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.remote.ClientAnswer.Body;
 import io.raftqueue.internal.replica.Replica;
 import java.util.ArrayList;
@@ -71,7 +71,7 @@ public final class ClientService {
     private final Replica replica;
     private final NodeOptions options;
     private final Executor readers;
-    private final Arrivals arrivals;
+    private final WaitingClients arrivals;
 
     /**
      * The service of one node.
@@ -83,7 +83,7 @@ public final class ClientService {
         this.replica = replica;
         this.options = options;
         this.readers = readers;
-        this.arrivals = new Arrivals(replica, timer);
+        this.arrivals = new WaitingClients(replica, timer);
     }
 
     /**
@@ -301,7 +301,7 @@ public final class ClientService {
         }
         return command instanceof Command.Send
                         || command instanceof Command.SendAll
-                        || command instanceof SendCommand.SendEach
+                        || command instanceof SendingCommand.SendEach
                 ? ClientRole.SEND
                 : ClientRole.ADMIN;
     }
@@ -459,7 +459,7 @@ public final class ClientService {
     /** Reads only what belongs to that queue: its number alone may be that of a message in any other one. */
     private CompletableFuture<ClientAnswer> read(ClientRequest.Read request, Rights rights) {
         check(rights, ClientRole.BROWSE, request.queue());
-        return replica.messages(request.queue(), EnumSet.allOf(MessageState.class), request.id(), 1)
+        return replica.messages(request.queue(), EnumSet.allOf(StoredState.class), request.id(), 1)
                 .thenApplyAsync(
                         found -> {
                             List<Body> bodies = new ArrayList<>();

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.remote.Servers.Told;
-import io.raftqueue.internal.replica.Call;
+import io.raftqueue.internal.replica.OpenCall;
 import io.raftqueue.internal.replica.OpenCalls;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Looks {
     /** @param queue null for a caller that needs no figures */
-    private record Looking(@Nullable String queue, Call<Void> call) {}
+    private record Looking(@Nullable String queue, OpenCall<Void> call) {}
 
     private final Servers servers;
     private final OpenCalls calls;
@@ -38,8 +38,8 @@ final class Looks {
     }
 
     /** Adds a call that {@link #calls} has entered. */
-    void add(@Nullable String queue, Call<Void> call) {
-        call.advance(Call.Stage.HANDED_IN, Call.Stage.WAITING);
+    void add(@Nullable String queue, OpenCall<Void> call) {
+        call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.WAITING);
         synchronized (this) {
             waiting.add(new Looking(queue, call));
             if (underWay) {

@@ -12,12 +12,12 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.remote.Servers.Told;
-import io.raftqueue.internal.replica.Call;
 import io.raftqueue.internal.replica.DaemonThreads;
+import io.raftqueue.internal.replica.OpenCall;
 import io.raftqueue.internal.replica.OpenCalls;
 import io.raftqueue.internal.replica.Replica;
 import io.raftqueue.internal.text.HostPort;
@@ -156,7 +156,7 @@ public final class RemoteReplica implements Replica {
     }
 
     private CompletableFuture<Void> look(@Nullable String queue, long deadlineNanos) {
-        Call<Void> call = Call.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime());
+        OpenCall<Void> call = OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime());
         if (closed) {
             call.fail(ended());
         } else if (calls.enter(call)) {
@@ -217,7 +217,7 @@ public final class RemoteReplica implements Replica {
     }
 
     @Override
-    public CompletableFuture<Messages> messages(String queue, Set<MessageState> states, long fromId, int limit) {
+    public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         if (limit == 0) {
             QueueFigures figures = queues.figures(queue);
             return CompletableFuture.completedFuture(

@@ -8,8 +8,8 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.Servers.Told;
-import io.raftqueue.internal.replica.Call;
 import io.raftqueue.internal.replica.DaemonThreads;
+import io.raftqueue.internal.replica.OpenCall;
 import io.raftqueue.internal.replica.OpenCalls;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -37,7 +37,7 @@ final class RequestLine {
     private static final long LONGEST_GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** The call of a command. */
-    static final class Asked extends Call<Result> {
+    static final class Asked extends OpenCall<Result> {
         private static final long serialVersionUID = 1L;
 
         private final transient Command command;
@@ -114,7 +114,7 @@ final class RequestLine {
             if (closed) {
                 return false;
             }
-            call.advance(Call.Stage.HANDED_IN, Call.Stage.WAITING);
+            call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.WAITING);
             waiting.add(call);
             if (waiting.size() == expected) {
                 enough.signal();
@@ -235,7 +235,7 @@ final class RequestLine {
         try {
             for (int i = packed.size() - 1; i >= 0; i--) {
                 Asked call = packed.get(i);
-                if (call.advance(Call.Stage.UNDER_WAY, Call.Stage.WAITING)) {
+                if (call.advance(OpenCall.Stage.UNDER_WAY, OpenCall.Stage.WAITING)) {
                     calls.back(call);
                     waiting.addFirst(call);
                 }
@@ -294,7 +294,7 @@ final class RequestLine {
     void close(long nanos, Supplier<? extends RuntimeException> notApplied) {
         for (Asked call : finish(nanos)) {
             calls.left(call);
-            call.end(Call.Stage.WAITING, notApplied.get());
+            call.end(OpenCall.Stage.WAITING, notApplied.get());
         }
     }
 

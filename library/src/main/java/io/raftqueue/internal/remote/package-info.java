@@ -7,7 +7,7 @@
  *   <li>{@code ClientRequest} and {@code ClientAnswer}: what a client and its server say to each other, in the body of
  *       {@code POST /client}.
  *   <li>{@code ClientService}: the server's side. It gives each command the number that the client gave it, so that the state
- *       applies it once; {@code Arrivals} wakes clients that wait for messages, no more of them than there are messages.
+ *       applies it once; {@code WaitingClients} wakes clients that wait for messages, no more of them than there are messages.
  *   <li>{@code RemoteReplica}: the client's side. {@code RequestLine} numbers the requests of its callers, one after the
  *       other, and repeats one until it is answered; {@code KnownQueues} has the figures of queues as they were told last;
  *       {@code Bodies} keeps messages until they are read; {@code Servers} asks one server after the other.

@@ -10,7 +10,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.replica.Call.Stage;
+import io.raftqueue.internal.replica.OpenCall.Stage;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ class ClientSession {
     private static final int COMPLETE_INLINE = 2;
 
     /** The call of a command. */
-    static final class Submission extends Call<Result> {
+    static final class Submission extends OpenCall<Result> {
         private static final long serialVersionUID = 1L;
         /** What a message takes besides its bytes: the objects around them, and later its id in the answer. */
         private static final long BYTES_EACH = 100;
@@ -263,7 +263,7 @@ class ClientSession {
                 : numbered(packed.stream().map(Submission::takeCommand).toList(), packed);
     }
 
-    private OverloadedException tooLate(Call<?> call, long now, String situation) {
+    private OverloadedException tooLate(OpenCall<?> call, long now, String situation) {
         return new OverloadedException("not applied: it waited for " + call.elapsed(now) + ", and answers take "
                 + TimeText.about(TimeUnit.NANOSECONDS.toMillis(answerTakes))
                 + " now, too long for the time it has left; retry later ("

@@ -9,7 +9,7 @@ import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -81,7 +81,7 @@ final class HeapRoom implements AutoCloseable {
         Command command = given.plain();
         boolean leases = command instanceof DeliveryCommand.Lease;
         // An ack may send, and workers may lease, when others may not send: otherwise full queues would never drain.
-        long most = leases || command instanceof SendCommand.AckAndSend ? heap / 8 * 5 : heap / 2;
+        long most = leases || command instanceof SendingCommand.AckAndSend ? heap / 8 * 5 : heap / 2;
         boolean full = more > 0 && state.used() + underWay.used() + more > most;
         if (leases && dead * BYTES_EACH > heap / 4) {
             return notLeased(dead + " dead letters take a quarter of this node's heap, and each message that is leased"
@@ -119,8 +119,8 @@ final class HeapRoom implements AutoCloseable {
     static long growth(Command given, Function<String, @Nullable QueueFigures> queues) {
         Command command = given.plain();
         long growth = 0;
-        if (command instanceof SendCommand.AckAndSend ack) {
-            for (SendCommand.To to : ack.sends()) {
+        if (command instanceof SendingCommand.AckAndSend ack) {
+            for (SendingCommand.To to : ack.sends()) {
                 growth += growth(to.sending(), queues.apply(to.queue()));
             }
             return Math.max(0, growth - BYTES_EACH); // it removes one
@@ -138,18 +138,18 @@ final class HeapRoom implements AutoCloseable {
         boolean tracksAll = settings(queue).tracks(false, -1, -1);
         EncodedMessages encoded = command.encodedBodies();
         for (int i = 0; i < command.bodies(); i++) {
-            if (command instanceof SendCommand.SendEach each) {
+            if (command instanceof SendingCommand.SendEach each) {
                 growth += growth(each.sendings().get(i), queue);
             } else if (encoded != null && encoded.isBare(i)) {
                 growth += tracksAll ? BYTES_EACH : 0;
             } else {
-                growth += growth(new SendCommand.Sending(command.body(i), -1, -1), queue);
+                growth += growth(new SendingCommand.Sending(command.body(i), -1, -1), queue);
             }
         }
         return growth;
     }
 
-    private static long growth(SendCommand.Sending sending, @Nullable QueueFigures queue) {
+    private static long growth(SendingCommand.Sending sending, @Nullable QueueFigures queue) {
         boolean grouped = sending.message().group() != null;
         boolean isTracked = settings(queue).tracks(grouped, sending.delayMillis(), sending.timeToLiveMillis());
         return (isTracked ? BYTES_EACH : 0)

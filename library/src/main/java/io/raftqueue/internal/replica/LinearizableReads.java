@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.replica.Call.Stage;
+import io.raftqueue.internal.replica.OpenCall.Stage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,10 +18,10 @@ final class LinearizableReads {
     private static final int MAX_QUESTIONS = 4;
 
     private static final class Question {
-        final List<Call<Void>> reads;
+        final List<OpenCall<Void>> reads;
         long index = -1;
 
-        Question(List<Call<Void>> reads) {
+        Question(List<OpenCall<Void>> reads) {
             this.reads = reads;
         }
     }
@@ -31,7 +31,7 @@ final class LinearizableReads {
     private final LongConsumer cancel;
     private final Executor completions;
     private final Map<Long, Question> questions = new LinkedHashMap<>();
-    private List<Call<Void>> waiting = new ArrayList<>();
+    private List<OpenCall<Void>> waiting = new ArrayList<>();
     private long nextId = 1;
 
     /**
@@ -46,7 +46,7 @@ final class LinearizableReads {
         this.completions = completions;
     }
 
-    void add(Call<Void> call) {
+    void add(OpenCall<Void> call) {
         call.advance(Stage.HANDED_IN, Stage.WAITING);
         waiting.add(call); // also when it has ended: then it never begins
     }
@@ -107,8 +107,8 @@ final class LinearizableReads {
             return over;
         });
         questions.entrySet().removeIf(entry -> {
-            List<Call<Void>> reads = entry.getValue().reads;
-            reads.removeIf(Call::isOver);
+            List<OpenCall<Void>> reads = entry.getValue().reads;
+            reads.removeIf(OpenCall::isOver);
             if (reads.isEmpty() && entry.getValue().index < 0) {
                 cancel.accept(entry.getKey());
             }

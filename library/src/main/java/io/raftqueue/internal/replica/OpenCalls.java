@@ -4,7 +4,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.heap.HeapShare;
-import io.raftqueue.internal.replica.Call.Stage;
+import io.raftqueue.internal.replica.OpenCall.Stage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -25,7 +25,7 @@ public final class OpenCalls {
 
     private final String node;
     private final HeapShare heap;
-    private final Queue<Call<?>> open = new ConcurrentLinkedQueue<>();
+    private final Queue<OpenCall<?>> open = new ConcurrentLinkedQueue<>();
     /** The waiting calls: {@link #ONE_CALL} for each, plus its bytes, so that both change in one step. */
     private final AtomicLong waiting = new AtomicLong();
 
@@ -39,7 +39,7 @@ public final class OpenCalls {
      * Counts the call as waiting until {@link #left}. If too much waits, or the heap has no room for it, fails it and returns
      * false.
      */
-    public boolean enter(Call<?> call) {
+    public boolean enter(OpenCall<?> call) {
         if (call.heap > 0 && !heap.take(call.heap)) {
             call.caller.completeExceptionally(
                     new OverloadedException("not stored: requests that are under way and messages"
@@ -61,13 +61,13 @@ public final class OpenCalls {
     }
 
     /** A call that began waits again, because it was surely not applied. */
-    public void back(Call<?> call) {
+    public void back(OpenCall<?> call) {
         waiting.addAndGet(ONE_CALL + call.size);
         heap.add(call.heap);
     }
 
     /** The call no longer waits: it began, or never will. Its owner calls this once for each call. */
-    public void left(Call<?> call) {
+    public void left(OpenCall<?> call) {
         waiting.addAndGet(-ONE_CALL - call.size);
         heap.add(-call.heap);
     }
@@ -78,7 +78,7 @@ public final class OpenCalls {
      * @param state describes this node, for error messages
      */
     public void tick(long now, Supplier<String> state) {
-        List<Call<?>> overdue = new ArrayList<>();
+        List<OpenCall<?>> overdue = new ArrayList<>();
         open.removeIf(call -> call.caller.isDone() || (now - call.deadline >= 0 && overdue.add(call)));
         if (!overdue.isEmpty()) {
             String text = state.get();
@@ -88,7 +88,7 @@ public final class OpenCalls {
 
     /** The node ends. Fails the calls that nothing else has ended, such as the one whose task stopped the raft thread. */
     public void close(Supplier<? extends RuntimeException> notApplied) {
-        for (Call<?> call = open.poll(); call != null; call = open.poll()) {
+        for (OpenCall<?> call = open.poll(); call != null; call = open.poll()) {
             call.caller.completeExceptionally(
                     call.changes && call.get() == Stage.UNDER_WAY
                             ? new OutcomeUnknownException("outcome unknown: " + node
@@ -97,7 +97,7 @@ public final class OpenCalls {
         }
     }
 
-    private void end(Call<?> call, long now, String state) {
+    private void end(OpenCall<?> call, long now, String state) {
         String within = " within " + call.elapsed(now);
         boolean ended = call.end(
                         Stage.HANDED_IN,

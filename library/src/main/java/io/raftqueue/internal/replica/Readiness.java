@@ -50,7 +50,7 @@ final class Readiness {
             answered = true;
         });
         long deadline = now + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
-        Call<Void> call = Call.read(next, deadline, now);
+        OpenCall<Void> call = OpenCall.read(next, deadline, now);
         if (core.calls.enter(call)) {
             core.reads.add(call);
         }

@@ -6,10 +6,10 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -96,7 +96,7 @@ public interface Replica extends AutoCloseable {
     List<QueueFigures> allFigures();
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, in order, as applied here. */
-    CompletableFuture<Messages> messages(String queue, Set<MessageState> states, long fromId, int limit);
+    CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit);
 
     /**
      * Messages of a queue, in order.

@@ -8,7 +8,7 @@ import io.raftqueue.internal.consensus.ConsensusListener;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
-import io.raftqueue.internal.consensus.Outbox;
+import io.raftqueue.internal.consensus.RaftOutbox;
 import io.raftqueue.internal.consensus.RaftMessage.PreVoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftRole;
@@ -46,7 +46,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
                 ConsensusOptions options,
                 UUID self,
                 RaftStorage storage,
-                Outbox outbox,
+                RaftOutbox outbox,
                 ConsensusListener listener,
                 RandomGenerator random);
     }
@@ -65,7 +65,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
     final LogSync sync;
     final LatencyHistogram fsyncLatency = new LatencyHistogram();
     final LatencyHistogram commitLatency = new LatencyHistogram();
-    final StoredMessages stored;
+    final StateWatcher stored;
     final EngineCalls engineCalls;
     final MemberClocks clocks = new MemberClocks();
 
@@ -90,7 +90,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
         UUID self = world.self().incarnation();
         long epoch = ClientSession.epochOf(
                 world.self().identity().epoch(), world.uuids().get().hashCode());
-        this.stored = new StoredMessages(log, world.events());
+        this.stored = new StateWatcher(log, world.events());
         this.applier = new Applier(this);
         this.consensus = rulebook.consensus(world.consensus(), self, log, this::send, this, world.random());
         this.membership = new Membership(

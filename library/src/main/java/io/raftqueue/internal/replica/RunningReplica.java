@@ -14,11 +14,11 @@ import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.ClientSession.Submission;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
@@ -170,7 +170,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
      *
      * @param task receives the call there, and must call {@link OpenCalls#left} when it no longer waits
      */
-    private <T, C extends Call<T>> CompletableFuture<T> enter(
+    private <T, C extends OpenCall<T>> CompletableFuture<T> enter(
             C call, @Nullable RaftQueueException refusal, Consumer<C> task) {
         if (admits(call, refusal)) {
             stack.raft.execute(() -> task.accept(call), () -> dropped(call));
@@ -179,7 +179,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
     }
 
     /** Whether the call may begin. If not, it has failed. */
-    private boolean admits(Call<?> call, @Nullable RaftQueueException refusal) {
+    private boolean admits(OpenCall<?> call, @Nullable RaftQueueException refusal) {
         if (published.closed.get() || published.failure.get() != null) {
             call.caller.completeExceptionally(ended());
         } else if (refusal != null) {
@@ -191,7 +191,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
     }
 
     /** The raft thread ended before it came to this call. */
-    private void dropped(Call<?> call) {
+    private void dropped(OpenCall<?> call) {
         core.calls.left(call);
         call.caller.completeExceptionally(ended());
     }
@@ -209,7 +209,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
-                Call.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime()),
+                OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime()),
                 published.refusal(null, 0),
                 core.reads::add);
     }
@@ -241,9 +241,9 @@ final class RunningReplica implements Replica, ReplicaEvents {
     }
 
     @Override
-    public CompletableFuture<Messages> messages(String queue, Set<MessageState> states, long fromId, int limit) {
+    public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         long now = System.nanoTime();
-        return enter(Call.read(new CompletableFuture<>(), now + deadline.toNanos(), now), null, call -> {
+        return enter(OpenCall.read(new CompletableFuture<>(), now + deadline.toNanos(), now), null, call -> {
             core.calls.left(call);
             QueueState state = core.state();
             QueueFigures figures = state.figures(queue);
@@ -329,10 +329,11 @@ final class RunningReplica implements Replica, ReplicaEvents {
         // At the deadline the raft thread fails the call and says how far it got. This later end is for a blocked raft
         // thread.
         long end = deadlineNanos + MEMBERSHIP_GRACE_NANOS;
-        var change = new Call<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
+        var change =
+                new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
         return enter(change, null, call -> {
             core.calls.left(call);
-            if (call.advance(Call.Stage.HANDED_IN, Call.Stage.UNDER_WAY)) {
+            if (call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY)) {
                 core.membership
                         .requests()
                         .add(kind, id, raftAddress, force, call.caller, deadlineNanos, System.nanoTime());
@@ -343,7 +344,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
     @Override
     public CompletableFuture<Void> snapshot() {
         long now = System.nanoTime();
-        return enter(Call.read(new CompletableFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
+        return enter(OpenCall.read(new CompletableFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
             core.calls.left(call);
             var unused = core.snapshots.take().whenComplete((done, e) -> {
                 if (e == null) {

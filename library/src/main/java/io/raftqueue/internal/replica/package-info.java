@@ -8,7 +8,7 @@
  *
  * <ul>
  *   <li>{@code Admission}: whether this member accepts a call now.
- *   <li>{@code OpenCalls}: every caller that waits for an answer, until its deadline; {@code Call}: one of them.
+ *   <li>{@code OpenCalls}: every caller that waits for an answer, until its deadline; {@code OpenCall}: one of them.
  *   <li>{@code ClientSession}: packs commands into numbered batches and sends them to the leader, again after a
  *       failover.
  *   <li>{@code ForwardedBatches}: on the leader, appends each batch once and in order.
@@ -17,7 +17,7 @@
  * </ul>
  *
  * <p>Beside them: {@code LinearizableReads} (reads, which need no entry), {@code SnapshotSchedule},
- * {@code SnapshotTransfers}, {@code StoredMessages} (where the bodies are), {@code DueDeliveries} (ends leases and
+ * {@code SnapshotTransfers}, {@code StateWatcher} (where the bodies are), {@code DueDeliveries} (ends leases and
  * delays in time), {@code LeaderDiskSpace} and {@code DiskWatch}, {@code RestoredMark} (backups that were put back).
  * {@code HeapRoom}: whether the heap has room for more. {@code ClusterEventLog}, {@code MemberClocks},
  * {@code FullQueues} and {@code DeadLetterNews} write what operators read in the log.

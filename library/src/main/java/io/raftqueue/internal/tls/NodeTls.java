@@ -326,9 +326,9 @@ public final class NodeTls implements AutoCloseable {
         }
         try {
             if (member == null) {
-                return new Credentials(Rehearsal.ofServer(context), context, context, null);
+                return new Credentials(TrialHandshake.ofServer(context), context, context, null);
             }
-            List<X509Certificate> chain = Rehearsal.ofMembers(context);
+            List<X509Certificate> chain = TrialHandshake.ofMembers(context);
             return accepted(new Credentials(chain, context, context, new MemberTrust(null, chain.get(0), member)));
         } catch (SSLException | GeneralSecurityException e) {
             throw unusable(e);
@@ -340,7 +340,7 @@ public final class NodeTls implements AutoCloseable {
         try {
             if (read.trust() != null) {
                 // This also loads all that a handshake needs. On a busy machine the first one would take too long.
-                Rehearsal.ofMembers(read.members());
+                TrialHandshake.ofMembers(read.members());
             }
             return accepted(read);
         } catch (CertificateException | SSLException e) {

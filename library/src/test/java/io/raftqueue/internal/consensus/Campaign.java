@@ -69,11 +69,11 @@ final class Campaign {
         int schedules = args.length > 0 ? Integer.parseInt(args[0]) : 1_000_000;
         long first = args.length > 1 ? Long.parseLong(args[1]) : 1;
         int voters = args.length > 2 ? Integer.parseInt(args[2]) : 3;
-        Campaign c =
-                run(first, schedules, o -> !o.verdicts().isEmpty(), seed -> new Schedule(seed, voters, new Rules()));
+        Campaign c = run(
+                first, schedules, o -> !o.verdicts().isEmpty(), seed -> new Schedule(seed, voters, new RaftRules()));
         System.out.println(c.summary());
         for (Schedule.Outcome o : c.failures) {
-            System.out.println(replay(new Schedule(o.seed(), voters, new Rules())));
+            System.out.println(replay(new Schedule(o.seed(), voters, new RaftRules())));
         }
     }
 }

@@ -23,7 +23,7 @@ public final class ConsensusCluster implements EngineCluster {
 
     /** So many voters, all started. */
     public ConsensusCluster(long seed, int size) {
-        cluster = new SimulatedCluster(seed, new Rules(), SimulatedCluster.smallOptions());
+        cluster = new SimulatedCluster(seed, new RaftRules(), SimulatedCluster.smallOptions());
         cluster.bootstrap(size);
         looked = new long[size];
         starts = new int[size];

@@ -17,7 +17,7 @@ public final class ConsensusProofs {
 
     private static Proof proof(Story story) {
         return Proof.of("story: " + story.tells(), () -> {
-            String wrong = story.play(new Rules());
+            String wrong = story.play(new RaftRules());
             if (wrong != null) {
                 throw new AssertionError(wrong);
             }

@@ -25,7 +25,7 @@ final class DurabilityStories {
 
     private DurabilityStories() {}
 
-    private static void selfWhenDurable(Rules rules) {
+    private static void selfWhenDurable(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -44,7 +44,7 @@ final class DurabilityStories {
         assertThat(a.consensus.commitIndex()).isEqualTo(x);
     }
 
-    private static void ackWhenDurable(Rules rules) {
+    private static void ackWhenDurable(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -74,7 +74,7 @@ final class DurabilityStories {
         }
     }
 
-    private static void full(Rules rules) {
+    private static void full(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
@@ -88,7 +88,7 @@ final class DurabilityStories {
         assertThat(f.applied).isEqualTo(a.applied);
     }
 
-    private static void fullUntil(Rules rules) {
+    private static void fullUntil(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
@@ -111,7 +111,7 @@ final class DurabilityStories {
         assertThat(f.consensus.full()).as("full").isFalse();
     }
 
-    private static void fullLeader(Rules rules) {
+    private static void fullLeader(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -135,7 +135,7 @@ final class DurabilityStories {
     }
 
     /** There is room for the entry, not for what waits to be written before it; a moment later there is for both. */
-    private static void changeUnwritten(Rules rules) {
+    private static void changeUnwritten(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -167,7 +167,7 @@ final class DurabilityStories {
         }
     }
 
-    private static void clusterTime(Rules rules) {
+    private static void clusterTime(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -190,7 +190,7 @@ final class DurabilityStories {
         }
     }
 
-    private static void sleptTime(Rules rules) {
+    private static void sleptTime(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -214,7 +214,7 @@ final class DurabilityStories {
         assertThat(a.storage.entry(c.propose(a)).time()).isBetween(begun, begun + passed + passed / 10);
     }
 
-    private static void snapshot(Rules rules) {
+    private static void snapshot(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);

@@ -42,7 +42,7 @@ final class ElectionStories {
 
     private ElectionStories() {}
 
-    private static void noAckToAnOldLeader(Rules rules) {
+    private static void noAckToAnOldLeader(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -60,7 +60,7 @@ final class ElectionStories {
         assertThat(a.consensus.commitIndex()).isLessThan(x);
     }
 
-    private static void logsAreCompared(Rules rules) {
+    private static void logsAreCompared(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer lagging = c.server(2);
@@ -78,7 +78,7 @@ final class ElectionStories {
         assertThat(lagging.roles).noneMatch(r -> r.startsWith("LEADER"));
     }
 
-    private static void oldLeaderOfANewTerm(Rules rules) {
+    private static void oldLeaderOfANewTerm(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -90,7 +90,7 @@ final class ElectionStories {
         assertThat(b.consensus.leader()).isNull();
     }
 
-    private static void votesOfAnotherTerm(Rules rules) {
+    private static void votesOfAnotherTerm(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         UUID b = c.server(1).incarnation;
@@ -108,7 +108,7 @@ final class ElectionStories {
         assertThat(a.consensus.role()).isEqualTo(RaftRole.LEADER);
     }
 
-    private static void voteOutlivesACrash(Rules rules) {
+    private static void voteOutlivesACrash(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         a.receive(from(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
@@ -123,7 +123,7 @@ final class ElectionStories {
         assertThat(a.consensus.term()).isEqualTo(5);
     }
 
-    private static void oneVote(Rules rules) {
+    private static void oneVote(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         a.receive(from(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
@@ -132,7 +132,7 @@ final class ElectionStories {
         assertThat(c.network.link(0, 2)).extracting(e -> e.message()).contains(new RaftMessage.VoteResponse(5, false));
     }
 
-    private static void termOnlyGrows(Rules rules) {
+    private static void termOnlyGrows(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -151,7 +151,7 @@ final class ElectionStories {
         assertThat(a.consensus.term()).isEqualTo(term);
     }
 
-    private static void preVoteWaitsForNobody(Rules rules) {
+    private static void preVoteWaitsForNobody(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         c.server(2).crash();
         for (int lost = 0; lost < 3; lost++) { // the first questions and answers get lost
@@ -163,7 +163,7 @@ final class ElectionStories {
         assertThat(c.servers).filteredOn(SimulatedServer::leads).hasSize(1);
     }
 
-    private static void noDisturbance(Rules rules) {
+    private static void noDisturbance(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -178,7 +178,7 @@ final class ElectionStories {
         assertThat(a.consensus.term()).isEqualTo(term);
     }
 
-    private static void oldLeaderIsTold(Rules rules) {
+    private static void oldLeaderIsTold(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -193,7 +193,7 @@ final class ElectionStories {
         assertThat(b.applied).as("applied by the server of the higher term").isEqualTo(a.applied);
     }
 
-    private static void cutOffLeaderStepsDown(Rules rules) {
+    private static void cutOffLeaderStepsDown(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -205,7 +205,7 @@ final class ElectionStories {
                 .hasSize(1);
     }
 
-    private static void lonelyLearner(Rules rules) {
+    private static void lonelyLearner(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         c.elect(c.server(0));
         long term = c.server(0).consensus.term();
@@ -220,7 +220,7 @@ final class ElectionStories {
         assertThat(c.server(1).consensus.term()).isEqualTo(term);
     }
 
-    private static void anotherCluster(Rules rules) {
+    private static void anotherCluster(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -248,7 +248,7 @@ final class ElectionStories {
         assertThat(started.consensus.term()).isEqualTo(term);
     }
 
-    private static void transfer(Rules rules) {
+    private static void transfer(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -262,7 +262,7 @@ final class ElectionStories {
         assertThat(a.consensus.leader()).isEqualTo(b.incarnation);
     }
 
-    private static void reads(Rules rules) {
+    private static void reads(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
@@ -281,7 +281,7 @@ final class ElectionStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void brokenLink(Rules rules) {
+    private static void brokenLink(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -295,7 +295,7 @@ final class ElectionStories {
                 .hasSize(1);
     }
 
-    private static void followersGone(Rules rules) {
+    private static void followersGone(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -309,7 +309,7 @@ final class ElectionStories {
         assertThat(a.leads()).as("with no follower left").isFalse();
     }
 
-    private static void flappingLinks(Rules rules) {
+    private static void flappingLinks(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);

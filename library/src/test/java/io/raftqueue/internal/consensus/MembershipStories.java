@@ -73,7 +73,7 @@ final class MembershipStories {
         assertThat(leader.consensus.configurationCommitted()).isTrue();
     }
 
-    private static void newestConfigurationCounts(Rules rules) {
+    private static void newestConfigurationCounts(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -95,7 +95,7 @@ final class MembershipStories {
         assertThat(current(d).isVoter(d.incarnation)).isTrue();
     }
 
-    private static void turns(Rules rules) {
+    private static void turns(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.electInSilence(a, a, c.server(1), c.server(2));
@@ -119,7 +119,7 @@ final class MembershipStories {
                         e -> assertThat(e.reason()).isEqualTo(reason));
     }
 
-    private static void learnersDoNotCount(Rules rules) {
+    private static void learnersDoNotCount(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -140,7 +140,7 @@ final class MembershipStories {
         assertThat(a.leads()).as("leads with two learners").isFalse();
     }
 
-    private static void membersOfASnapshot(Rules rules) {
+    private static void membersOfASnapshot(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -161,7 +161,7 @@ final class MembershipStories {
         assertThat(wins(c, b)).as("elected by two of five").isFalse();
     }
 
-    private static void newcomerLearnsMembers(Rules rules) {
+    private static void newcomerLearnsMembers(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -177,7 +177,7 @@ final class MembershipStories {
         assertThat(wins(c, d)).as("elected by itself, as a learner").isFalse();
     }
 
-    private static void formerSelf(Rules rules) {
+    private static void formerSelf(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer fresh = c.wipe(c.server(1));
@@ -189,7 +189,7 @@ final class MembershipStories {
         assertThat(fresh.storage.term()).isZero();
     }
 
-    private static void replacedDisk(Rules rules) {
+    private static void replacedDisk(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer lagging = c.server(2);
@@ -214,7 +214,7 @@ final class MembershipStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void replace(Rules rules) {
+    private static void replace(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -236,7 +236,7 @@ final class MembershipStories {
         assertThat(a.consensus.commitIndex()).as("committed with the new voter").isEqualTo(x);
     }
 
-    private static void unknowing(Rules rules) {
+    private static void unknowing(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(1, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -253,7 +253,7 @@ final class MembershipStories {
         assertThat(b.consensus.role()).isEqualTo(RaftRole.FOLLOWER);
     }
 
-    private static void leaderLeaves(Rules rules) {
+    private static void leaderLeaves(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -265,7 +265,7 @@ final class MembershipStories {
                 .hasSize(1);
     }
 
-    private static void needed(Rules rules) {
+    private static void needed(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(2, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -287,7 +287,7 @@ final class MembershipStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void regret(Rules rules) {
+    private static void regret(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(2, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -309,7 +309,7 @@ final class MembershipStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void removed(Rules rules) {
+    private static void removed(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer gone = c.server(2);
@@ -330,7 +330,7 @@ final class MembershipStories {
         assertThat(a.consensus.term()).as("term").isEqualTo(term);
     }
 
-    private static void safe(Rules rules) {
+    private static void safe(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);

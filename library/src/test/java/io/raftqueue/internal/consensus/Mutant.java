@@ -8,139 +8,139 @@ import org.jspecify.annotations.Nullable;
 
 /** One cure switched off. Each must be noticed: by the campaign's checks, or by a directed story. */
 public enum Mutant {
-    COMPARES_ONLY_THE_FIRST_TERM("C3", new Rules() {
+    COMPARES_ONLY_THE_FIRST_TERM("C3", new RaftRules() {
         @Override
         boolean comparesEveryTerm() {
             return false;
         }
     }),
-    TRUSTS_UNVERIFIED_TAILS("C2 C8", new Rules() {
+    TRUSTS_UNVERIFIED_TAILS("C2 C8", new RaftRules() {
         @Override
         boolean trustsOnlyVerified() {
             return false;
         }
     }),
-    COUNTS_ITSELF_BEFORE_DURABLE("durable", new Rules() {
+    COUNTS_ITSELF_BEFORE_DURABLE("durable", new RaftRules() {
         @Override
         boolean selfCountsOnlyWhenDurable() {
             return false;
         }
     }),
-    ACKS_BEFORE_FSYNC("durable", new Rules() {
+    ACKS_BEFORE_FSYNC("durable", new RaftRules() {
         @Override
         boolean followersAckOnlyDurable() {
             return false;
         }
     }),
-    COMMITS_OLD_TERMS_BY_COUNTING("C4", new Rules() {
+    COMMITS_OLD_TERMS_BY_COUNTING("C4", new RaftRules() {
         @Override
         boolean commitsOnlyCurrentTerm() {
             return false;
         }
     }),
-    READS_BEFORE_THE_NO_OP("C4", new Rules() {
+    READS_BEFORE_THE_NO_OP("C4", new RaftRules() {
         @Override
         boolean readsWaitForNoOp() {
             return false;
         }
     }),
-    READS_WITHOUT_A_ROUND("C1", new Rules() {
+    READS_WITHOUT_A_ROUND("C1", new RaftRules() {
         @Override
         boolean readsNeedRound() {
             return false;
         }
     }),
-    VOTES_WITHOUT_COMPARING_LOGS("E1", new Rules() {
+    VOTES_WITHOUT_COMPARING_LOGS("E1", new RaftRules() {
         @Override
         boolean votersCompareLogs() {
             return false;
         }
     }),
-    VOTES_TWICE("E4", new Rules() {
+    VOTES_TWICE("E4", new RaftRules() {
         @Override
         boolean votesOnce() {
             return false;
         }
     }),
-    COUNTS_VOTES_OF_OTHER_TERMS("E3", new Rules() {
+    COUNTS_VOTES_OF_OTHER_TERMS("E3", new RaftRules() {
         @Override
         boolean dropsVotesOfOtherTerms() {
             return false;
         }
     }),
-    USES_THE_COMMITTED_CONFIGURATION("E5", new Rules() {
+    USES_THE_COMMITTED_CONFIGURATION("E5", new RaftRules() {
         @Override
         boolean newestConfigurationCounts() {
             return false;
         }
     }),
-    CHANGES_CONFIGURATION_AT_ANY_TIME("E5", new Rules() {
+    CHANGES_CONFIGURATION_AT_ANY_TIME("E5", new RaftRules() {
         @Override
         boolean changesAreSafe() {
             return false;
         }
     }),
-    DESERTS_WHEN_REMOVED("4.2.2", new Rules() {
+    DESERTS_WHEN_REMOVED("4.2.2", new RaftRules() {
         @Override
         boolean removedCampaignUntilCommitted() {
             return false;
         }
     }),
-    COUNTS_LEARNERS("E8", new Rules() {
+    COUNTS_LEARNERS("E8", new RaftRules() {
         @Override
         boolean countsOnlyVoters() {
             return false;
         }
     }),
-    KEEPS_ITS_MAJORITY_AFTER_A_SNAPSHOT("E10", new Rules() {
+    KEEPS_ITS_MAJORITY_AFTER_A_SNAPSHOT("E10", new RaftRules() {
         @Override
         boolean adoptsSnapshotConfiguration() {
             return false;
         }
     }),
-    INSTALLS_STALE_SNAPSHOTS("snapshot", new Rules() {
+    INSTALLS_STALE_SNAPSHOTS("snapshot", new RaftRules() {
         @Override
         boolean ignoresStaleSnapshots() {
             return false;
         }
     }),
-    TAKES_MESSAGES_FOR_ITS_FORMER_INCARNATION("E13", new Rules() {
+    TAKES_MESSAGES_FOR_ITS_FORMER_INCARNATION("E13", new RaftRules() {
         @Override
         boolean checksIncarnation() {
             return false;
         }
     }),
-    LETS_STALE_LEADERS_IN_THE_DARK("E7", new Rules() {
+    LETS_STALE_LEADERS_IN_THE_DARK("E7", new RaftRules() {
         @Override
         boolean answersStaleTerms() {
             return false;
         }
     }),
-    NEVER_RESENDS("C7", new Rules() {
+    NEVER_RESENDS("C7", new RaftRules() {
         @Override
         boolean resendsByTimer() {
             return false;
         }
     }),
-    LEADS_ON_ALONE("step-down", new Rules() {
+    LEADS_ON_ALONE("step-down", new RaftRules() {
         @Override
         boolean stepsDownWhenAlone() {
             return false;
         }
     }),
-    DISTURBS_LIVE_LEADERS("E6", new Rules() {
+    DISTURBS_LIVE_LEADERS("E6", new RaftRules() {
         @Override
         boolean sticksToLiveLeader() {
             return false;
         }
     }),
-    HEARS_OTHER_CLUSTERS("E12", new Rules() {
+    HEARS_OTHER_CLUSTERS("E12", new RaftRules() {
         @Override
         boolean checksCluster() {
             return false;
         }
     }),
-    SENDS_WITHOUT_BOUND("C9", new Rules() {
+    SENDS_WITHOUT_BOUND("C9", new RaftRules() {
         @Override
         boolean boundsWindow() {
             return false;
@@ -152,7 +152,7 @@ public enum Mutant {
     LAST_IN_FIRST_OUT("the checker", c -> c.lastInFirstOut = true);
 
     /** Rules of the harness around Raft, not of Raft: set on each cluster that is made under them. */
-    static final class Harness extends Rules {
+    static final class Harness extends RaftRules {
         private final Consumer<SimulatedCluster> change;
 
         Harness(Consumer<SimulatedCluster> change) {
@@ -165,9 +165,9 @@ public enum Mutant {
     }
 
     public final String row;
-    final Rules rules;
+    final RaftRules rules;
 
-    Mutant(String row, Rules rules) {
+    Mutant(String row, RaftRules rules) {
         this.row = row;
         this.rules = rules;
     }
@@ -176,7 +176,7 @@ public enum Mutant {
         this(row, new Harness(change));
     }
 
-    /** Whether it is a rule of {@link Rules}, so that a whole node can be run without it; else it is of the harness here. */
+    /** Whether it is a rule of {@link RaftRules}, so that a whole node can be run without it; else it is of the harness here. */
     public boolean isRule() {
         return !(rules instanceof Harness);
     }
@@ -186,7 +186,7 @@ public enum Mutant {
             ConsensusOptions options,
             UUID self,
             RaftStorage storage,
-            Outbox outbox,
+            RaftOutbox outbox,
             ConsensusListener listener,
             RandomGenerator random) {
         return new Consensus(options, self, storage, outbox, listener, random, rules);

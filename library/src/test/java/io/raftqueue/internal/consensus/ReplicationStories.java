@@ -40,7 +40,7 @@ final class ReplicationStories {
 
     private ReplicationStories() {}
 
-    private static void aReadCommitsNothing(Rules rules) {
+    private static void aReadCommitsNothing(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -60,7 +60,7 @@ final class ReplicationStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void deposedTail(Rules rules) {
+    private static void deposedTail(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -88,7 +88,7 @@ final class ReplicationStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void overlappingBatch(Rules rules) {
+    private static void overlappingBatch(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer f = c.server(0);
         UUID one = c.server(1).incarnation;
@@ -120,7 +120,7 @@ final class ReplicationStories {
     }
 
     /** Paper, figure 8: the entry of term 2 is on a majority under the leader of term 4, and still can be lost. */
-    private static void figure8(Rules rules) {
+    private static void figure8(RaftRules rules) {
         ConsensusOptions d = SimulatedCluster.smallOptions();
         ConsensusOptions entryByEntry = new ConsensusOptions(
                 d.electionTimeoutMin(),
@@ -176,7 +176,7 @@ final class ReplicationStories {
         assertThat(s1.state.hash()).isEqualTo(s5.state.hash());
     }
 
-    private static void noReadBeforeNoOp(Rules rules) {
+    private static void noReadBeforeNoOp(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
@@ -207,7 +207,7 @@ final class ReplicationStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void deposedInTheSameBatch(Rules rules) {
+    private static void deposedInTheSameBatch(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -224,7 +224,7 @@ final class ReplicationStories {
         assertThat(c.network.link(0, 1)).allMatch(e -> !(e.message() instanceof RaftMessage.AppendRequest));
     }
 
-    private static void appendedBeforeSent(Rules rules) {
+    private static void appendedBeforeSent(RaftRules rules) {
         SimulatedStorage broken = new SimulatedStorage() {
             @Override
             public void append(List<Entry> entries) {
@@ -258,7 +258,7 @@ final class ReplicationStories {
         assertThat(sent).isEmpty();
     }
 
-    private static void catchesUpUnderLoad(Rules rules) {
+    private static void catchesUpUnderLoad(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         SimulatedServer f = c.server(2);
@@ -277,7 +277,7 @@ final class ReplicationStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    private static void commitsAtOnce(Rules rules) {
+    private static void commitsAtOnce(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);
@@ -286,7 +286,7 @@ final class ReplicationStories {
         assertThat(c.servers).allMatch(s -> s.applied == x);
     }
 
-    private static void frozenFollower(Rules rules) {
+    private static void frozenFollower(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
         c.elect(a);

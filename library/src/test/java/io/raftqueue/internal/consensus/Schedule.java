@@ -33,7 +33,7 @@ final class Schedule {
     private final int voters;
     private int steps;
 
-    Schedule(long seed, int voters, Rules rules) {
+    Schedule(long seed, int voters, RaftRules rules) {
         this.seed = seed;
         this.cluster = new SimulatedCluster(seed, rules, SimulatedCluster.smallOptions());
         this.random = new SplittableRandom(seed ^ 0x5DEECE66DL);

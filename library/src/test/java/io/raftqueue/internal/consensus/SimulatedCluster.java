@@ -20,7 +20,7 @@ final class SimulatedCluster {
     static final long MILLI = 1_000_000L;
 
     final SplittableRandom random;
-    final Rules rules;
+    final RaftRules rules;
     final ConsensusOptions options;
     final SimulatedNetwork network = new SimulatedNetwork(this);
     final Checks checks = new Checks(this);
@@ -40,7 +40,7 @@ final class SimulatedCluster {
     private int storySerial;
     private final Map<Long, Long> readCalledAt = new HashMap<>();
 
-    SimulatedCluster(long seed, Rules rules, ConsensusOptions options) {
+    SimulatedCluster(long seed, RaftRules rules, ConsensusOptions options) {
         this.random = new SplittableRandom(seed);
         this.rules = rules;
         this.options = options;
@@ -66,14 +66,14 @@ final class SimulatedCluster {
 
     /** A story's cluster: so many voters, started, on empty disks but for the bootstrap entry. */
     static SimulatedCluster of(int voters) {
-        return of(voters, new Rules());
+        return of(voters, new RaftRules());
     }
 
-    static SimulatedCluster of(int voters, Rules rules) {
+    static SimulatedCluster of(int voters, RaftRules rules) {
         return of(voters, rules, smallOptions());
     }
 
-    static SimulatedCluster of(int voters, Rules rules, ConsensusOptions options) {
+    static SimulatedCluster of(int voters, RaftRules rules, ConsensusOptions options) {
         SimulatedCluster c = new SimulatedCluster(1, rules, options);
         c.tracing = true;
         c.bootstrap(voters);

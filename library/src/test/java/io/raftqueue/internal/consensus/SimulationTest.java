@@ -24,9 +24,12 @@ class SimulationTest {
 
     private static void keepTheirPromise(int voters, int schedules) {
         Campaign c = Campaign.run(
-                FIRST_SEED, schedules, o -> !o.verdicts().isEmpty(), seed -> new Schedule(seed, voters, new Rules()));
+                FIRST_SEED,
+                schedules,
+                o -> !o.verdicts().isEmpty(),
+                seed -> new Schedule(seed, voters, new RaftRules()));
         System.out.println(voters + " voters: " + c.summary());
-        c.failures.forEach(o -> System.out.println(Campaign.replay(new Schedule(o.seed(), voters, new Rules()))));
+        c.failures.forEach(o -> System.out.println(Campaign.replay(new Schedule(o.seed(), voters, new RaftRules()))));
         assertThat(c.failures).isEmpty();
         assertThat(c.tails).as("leader changes with an uncommitted tail").isGreaterThan(schedules / 5);
         assertThat(c.membershipChanges).as("membership changes").isGreaterThan(schedules / 10);
@@ -36,7 +39,8 @@ class SimulationTest {
     @Test
     void theSameSeedIsTheSameHistory() {
         for (long seed = 1; seed <= 50; seed++) {
-            assertThat(new Schedule(seed, 3, new Rules()).run()).isEqualTo(new Schedule(seed, 3, new Rules()).run());
+            assertThat(new Schedule(seed, 3, new RaftRules()).run())
+                    .isEqualTo(new Schedule(seed, 3, new RaftRules()).run());
         }
     }
 }

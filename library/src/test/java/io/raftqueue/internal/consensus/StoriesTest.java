@@ -15,7 +15,7 @@ class StoriesTest {
     @ParameterizedTest
     @MethodSource("stories")
     void isTrue(Story story) {
-        String wrong = story.play(new Rules());
+        String wrong = story.play(new RaftRules());
         System.out.printf("%-14s %s: %s%n", story.row(), story.tells(), wrong == null ? "holds" : wrong);
         assertThat(wrong).isNull();
     }

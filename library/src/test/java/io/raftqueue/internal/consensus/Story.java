@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * @param tells what must be true
  * @param plot plays it under these rules and throws when it is not true
  */
-record Story(String row, String tells, Consumer<Rules> plot) {
+record Story(String row, String tells, Consumer<RaftRules> plot) {
     static List<Story> all() {
         return Stream.of(ReplicationStories.ALL, DurabilityStories.ALL, ElectionStories.ALL, MembershipStories.ALL)
                 .flatMap(List::stream)
@@ -19,7 +19,7 @@ record Story(String row, String tells, Consumer<Rules> plot) {
     }
 
     /** What went wrong, or null. */
-    String play(Rules rules) {
+    String play(RaftRules rules) {
         try {
             plot.accept(rules);
             return null;

@@ -12,14 +12,14 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -140,7 +140,7 @@ class RestartAfterEveryCommandTest {
         }
 
         private List<StoredMessage> messages(String queue) {
-            return state.messages(queue, EnumSet.allOf(MessageState.class), 0, Integer.MAX_VALUE);
+            return state.messages(queue, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE);
         }
 
         private void note(Command command, Result result) {
@@ -194,18 +194,18 @@ class RestartAfterEveryCommandTest {
                             random.nextInt(3) * 200L,
                             random.nextInt(4) == 0 ? null : message());
                 case 28, 29 ->
-                    new SendCommand.AckAndSend(
+                    new SendingCommand.AckAndSend(
                             queue,
                             uid,
                             given(uid).get(0),
-                            Stream.generate(() -> new SendCommand.To("q" + random.nextInt(3), message()))
+                            Stream.generate(() -> new SendingCommand.To("q" + random.nextInt(3), message()))
                                     .limit(1 + random.nextInt(4))
                                     .toList());
                 case 30, 31, 32 -> rewrite(queue, uid);
                 case 33, 34, 35 ->
-                    new SendCommand.SendEach(
+                    new SendingCommand.SendEach(
                             queue,
-                            Stream.generate(() -> new SendCommand.Sending(
+                            Stream.generate(() -> new SendingCommand.Sending(
                                             keyed(random.nextInt(12)), random.nextInt(3) * 300L, -1))
                                     .limit(1 + random.nextInt(4))
                                     .toList());

@@ -18,11 +18,11 @@ import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.Replica;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -288,7 +288,7 @@ public class LoneReplica implements Replica {
     }
 
     @Override
-    public CompletableFuture<Messages> messages(String queue, Set<MessageState> states, long fromId, int limit) {
+    public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         mostLookedUp.accumulateAndGet(limit, Math::max);
         return CompletableFuture.supplyAsync(
                 () -> {
@@ -352,7 +352,7 @@ public class LoneReplica implements Replica {
         CompletableFuture.runAsync(
                         () -> {
                             var kept = new HashSet<List<Long>>();
-                            state.messages("orders", EnumSet.allOf(MessageState.class), 0, Integer.MAX_VALUE)
+                            state.messages("orders", EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE)
                                     .forEach(each -> kept.add(List.of(each.bodyQueue(), each.body())));
                             bodies.keySet().retainAll(kept);
                         },

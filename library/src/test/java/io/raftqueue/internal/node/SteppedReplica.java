@@ -5,9 +5,9 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -138,16 +138,16 @@ final class SteppedReplica extends LoneReplica {
 
     Call applyNext() {
         Call next = log.remove();
-        Set<Long> before = messages(MessageState.READY, MessageState.LEASED);
+        Set<Long> before = messages(StoredState.READY, StoredState.LEASED);
         if (next.command instanceof Command.PutBack back) {
             back.messages().forEach(each -> before.add(each.message().sentAtMillis()));
         }
         next.result = apply(next.command);
         if (!(next.command instanceof Command.Take)) {
-            before.removeAll(messages(MessageState.READY, MessageState.LEASED)); // left are those that a purge ended
+            before.removeAll(messages(StoredState.READY, StoredState.LEASED)); // left are those that a purge ended
             gone.addAll(before);
         }
-        history.add(messages(MessageState.READY));
+        history.add(messages(StoredState.READY));
         applied.add(next);
         return next;
     }
@@ -157,7 +157,7 @@ final class SteppedReplica extends LoneReplica {
         return body(queueUid, id).sentAtMillis();
     }
 
-    private Set<Long> messages(MessageState... states) {
+    private Set<Long> messages(StoredState... states) {
         var numbers = new HashSet<Long>();
         for (StoredMessage message : state.messages("orders", Set.of(states), 0, 1_000)) {
             numbers.add(number(message.bodyQueue(), message.body()));

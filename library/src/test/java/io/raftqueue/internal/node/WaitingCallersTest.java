@@ -11,7 +11,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,8 +34,8 @@ class WaitingCallersTest extends CallersOfOneNode {
     /** One entry expires a limited number of messages, and so a take may not reach the one behind them. */
     @Test
     void aPollGetsTheMessageBehindAllThatExpireTogether() {
-        var brief = new SendCommand.Sending(new MessageBody(new byte[1], "text/plain", Map.of(), 0, null), -1, 1);
-        var all = new SendCommand.SendEach("orders", Collections.nCopies(45_000, brief));
+        var brief = new SendingCommand.Sending(new MessageBody(new byte[1], "text/plain", Map.of(), 0, null), -1, 1);
+        var all = new SendingCommand.SendEach("orders", Collections.nCopies(45_000, brief));
         replica.submit(all, Long.MAX_VALUE, late -> {}).join();
         queue.send("lasts");
         assertThat(queue.poll()).isEqualTo("lasts");

@@ -36,12 +36,12 @@ class ClientSessionsTest {
     @Test
     void oldLongAnswersAreForgottenButNotWhatWasApplied() {
         int each = 1_000;
-        List<SendCommand.Sending> keyed = LongStream.range(0, each)
-                .mapToObj(key -> new SendCommand.Sending(message("k" + key), -1, -1))
+        List<SendingCommand.Sending> keyed = LongStream.range(0, each)
+                .mapToObj(key -> new SendingCommand.Sending(message("k" + key), -1, -1))
                 .toList();
         long sessions = ClientSessions.MOST_NUMBERS / each + 1L;
         for (long session = 1; session <= sessions; session++) {
-            assertThat(apply(new ClientCommand(session, 1, 0, new SendCommand.SendEach("q", keyed))))
+            assertThat(apply(new ClientCommand(session, 1, 0, new SendingCommand.SendEach("q", keyed))))
                     .isInstanceOf(Result.SentEach.class);
         }
 

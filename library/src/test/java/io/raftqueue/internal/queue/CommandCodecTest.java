@@ -36,10 +36,10 @@ class CommandCodecTest {
     void aCommandIsTheSameWhetherItsMessagesAreBytesOrObjects() {
         var plain = new EncodedMessages.Collector();
         var keyed = new EncodedMessages.Collector();
-        List<SendCommand.Sending> all = new ArrayList<>();
+        List<SendingCommand.Sending> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            plain.add(new SendCommand.Sending(message("p" + i), -1, -1));
-            all.add(new SendCommand.Sending(rich("r" + i), i % 2 == 0 ? -1 : i, 1_000));
+            plain.add(new SendingCommand.Sending(message("p" + i), -1, -1));
+            all.add(new SendingCommand.Sending(rich("r" + i), i % 2 == 0 ? -1 : i, 1_000));
             keyed.add(all.get(i));
         }
         CommandBatch bytes = batch(new Command.Take("q", 1), plain.to("q"), keyed.to("r"));
@@ -48,7 +48,7 @@ class CommandCodecTest {
                 new Command.SendAll(
                         "q",
                         IntStream.range(0, 100).mapToObj(i -> message("p" + i)).toList()),
-                new SendCommand.SendEach("r", all));
+                new SendingCommand.SendEach("r", all));
 
         assertThat(bytes).isEqualTo(objects);
         assertThat(CommandCodec.encode(bytes)).isEqualTo(CommandCodec.encode(objects));
@@ -136,7 +136,7 @@ class CommandCodecTest {
         var delivery = new DeliveryCommand.Delivery(1, 1);
         List<Command> wrong = List.of(
                 new Command.Purge("a b"),
-                new SendCommand.AckAndSend("q", 1, delivery, List.of(new SendCommand.To("a b", message("x")))));
+                new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.To("a b", message("x")))));
         for (Command command : wrong) {
             assertThatThrownBy(command::checkNames).hasMessageContaining("queue name \"a b\"");
             assertThatThrownBy(() -> CommandCodec.decode(CommandCodec.encode(batch(command))))

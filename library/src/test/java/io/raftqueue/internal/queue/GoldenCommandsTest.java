@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.Ending;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
-import io.raftqueue.internal.queue.SendCommand.Sending;
-import io.raftqueue.internal.queue.SendCommand.To;
+import io.raftqueue.internal.queue.SendingCommand.Sending;
+import io.raftqueue.internal.queue.SendingCommand.To;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -95,20 +95,20 @@ class GoldenCommandsTest {
                 "send-each",
                 batch(
                         5,
-                        new SendCommand.SendEach(
+                        new SendingCommand.SendEach(
                                 "orders", List.of(new Sending(hi(), -1, 0), new Sending(empty(), 1_000, -1)))));
         batches.put(
                 "ack-and-send",
                 batch(
                         5,
-                        new SendCommand.AckAndSend(
+                        new SendingCommand.AckAndSend(
                                 "orders", 5, new Delivery(300, 77), List.of(new To("mails", hi())))));
 
         batches.put(
                 "ack-and-send-timed",
                 batch(
                         5,
-                        new SendCommand.AckAndSend(
+                        new SendingCommand.AckAndSend(
                                 "orders",
                                 5,
                                 new Delivery(300, 77),
@@ -134,7 +134,7 @@ class GoldenCommandsTest {
                                 300,
                                 7,
                                 1,
-                                new SendCommand.AckAndSend(
+                                new SendingCommand.AckAndSend(
                                         "orders", 5, new Delivery(300, 77), List.of(new To("mails", hi()))))));
         assertPinned("/golden/commands-v6.txt", batches);
     }

@@ -96,11 +96,11 @@ class GoldenSnapshotTest {
                 state,
                 5,
                 8,
-                new SendCommand.AckAndSend(
+                new SendingCommand.AckAndSend(
                         "q",
                         1,
                         new DeliveryCommand.Delivery(2, 7),
-                        List.of(new SendCommand.To("q", new SendCommand.Sending(message(1, 8_000), -1, -1)))));
+                        List.of(new SendingCommand.To("q", new SendingCommand.Sending(message(1, 8_000), -1, -1)))));
 
         assertPinned("v5", "settled", state);
     }
@@ -129,7 +129,7 @@ class GoldenSnapshotTest {
                 state,
                 6,
                 6,
-                new SendCommand.SendEach("q", List.of(keyed("k1"))),
+                new SendingCommand.SendEach("q", List.of(keyed("k1"))),
                 new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 60_000L)),
                 new Command.SendAll("q", List.of(body, body, body, body)),
                 new Command.Take("q", 3));
@@ -163,21 +163,21 @@ class GoldenSnapshotTest {
     @Test
     void aSnapshotOfAnInterimLevelHasItsMessagesAndItsAnswers() {
         QueueState two = restore("v2", "orders");
-        assertThat(two.messages("orders", EnumSet.allOf(MessageState.class), 0, 9))
+        assertThat(two.messages("orders", EnumSet.allOf(StoredState.class), 0, 9))
                 .extracting(StoredMessage::id, StoredMessage::state, StoredMessage::until)
-                .containsExactly(tuple(2L, MessageState.DELAYED, 12_000L), tuple(3L, MessageState.LEASED, 67_000L));
+                .containsExactly(tuple(2L, StoredState.DELAYED, 12_000L), tuple(3L, StoredState.LEASED, 67_000L));
 
         QueueState three = restore("v3", "once");
         MessageBody body = message(5, 4_000);
         var last = new DeliveryCommand.Delivery(1, 6);
         var before = new DeliveryCommand.Delivery(1, 5);
-        var sends = List.of(new SendCommand.To("q", body));
+        var sends = List.of(new SendingCommand.To("q", body));
         assertThat(results(
                         three,
                         9,
                         new DeliveryCommand.Ack("q", 1, List.of(last, before)),
-                        new SendCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(2, 6), sends),
-                        new SendCommand.SendEach("q", List.of(keyed("k1"), keyed("k2"))),
+                        new SendingCommand.AckAndSend("q", 1, new DeliveryCommand.Delivery(2, 6), sends),
+                        new SendingCommand.SendEach("q", List.of(keyed("k1"), keyed("k2"))),
                         new Command.PutBack("q", 1, List.of(new Command.Returned(3, body))),
                         new Command.Take("q", 1)))
                 .containsExactly(
@@ -194,8 +194,8 @@ class GoldenSnapshotTest {
         return QueueState.restore(new GoldenBytes("/golden/snapshots-" + version + ".txt").bytes(name));
     }
 
-    private static SendCommand.Sending keyed(String key) {
-        return new SendCommand.Sending(new MessageBody(new byte[5], "text/plain", Map.of(), 4_000, key), -1, -1);
+    private static SendingCommand.Sending keyed(String key) {
+        return new SendingCommand.Sending(new MessageBody(new byte[5], "text/plain", Map.of(), 4_000, key), -1, -1);
     }
 
     @Test
@@ -211,10 +211,10 @@ class GoldenSnapshotTest {
     void theHashOfALargeStateIsThatOfItsBytes() {
         QueueState state = new QueueState();
         for (int i = 0; i < 100; i++) {
-            List<SendCommand.Sending> keys = IntStream.range(1_000 * i, 1_000 * (i + 1))
+            List<SendingCommand.Sending> keys = IntStream.range(1_000 * i, 1_000 * (i + 1))
                     .mapToObj(each -> keyed("k" + each))
                     .toList();
-            apply(state, CommandCodec.LEVEL, 3 + i, new SendCommand.SendEach("q", keys));
+            apply(state, CommandCodec.LEVEL, 3 + i, new SendingCommand.SendEach("q", keys));
         }
         byte[] bytes = state.snapshot();
         assertThat(bytes).hasSizeGreaterThan(2_000_000);

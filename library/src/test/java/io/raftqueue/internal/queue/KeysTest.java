@@ -138,12 +138,12 @@ class KeysTest {
     }
 
     private static Result send(QueueState state, long index, String queue, long time, int from, int count) {
-        List<SendCommand.Sending> all = new ArrayList<>(count);
+        List<SendingCommand.Sending> all = new ArrayList<>(count);
         for (int i = from; i < from + count; i++) {
             String key = i < 0 ? null : "key " + i;
-            all.add(new SendCommand.Sending(new MessageBody(new byte[0], "text/plain", Map.of(), 0, key), -1, -1));
+            all.add(new SendingCommand.Sending(new MessageBody(new byte[0], "text/plain", Map.of(), 0, key), -1, -1));
         }
-        return apply(state, index, time, new SendCommand.SendEach(queue, all));
+        return apply(state, index, time, new SendingCommand.SendEach(queue, all));
     }
 
     private static void configure(QueueState state, long index, String queue, long window) {

@@ -112,9 +112,9 @@ class ManyDeliveriesTest {
         apply(2, new Command.SendAll("orders", Collections.nCopies(25_000, body)));
         apply(
                 3,
-                new SendCommand.SendEach(
-                        "orders", Collections.nCopies(25_000, new SendCommand.Sending(body, -1, 999))));
-        apply(4, new SendCommand.SendEach("orders", List.of(new SendCommand.Sending(body, -1, 0))));
+                new SendingCommand.SendEach(
+                        "orders", Collections.nCopies(25_000, new SendingCommand.Sending(body, -1, 999))));
+        apply(4, new SendingCommand.SendEach("orders", List.of(new SendingCommand.Sending(body, -1, 0))));
         time = 1_000;
 
         List<Long> got = new ArrayList<>();
@@ -135,8 +135,8 @@ class ManyDeliveriesTest {
     void withOneEntryTenThousandDelaysEndAndNoMoreInHoweverManyQueues() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         for (int queue = 1; queue <= 3; queue++) {
-            var delayed = Collections.nCopies(8_000, new SendCommand.Sending(body, 1_000, -1));
-            apply(queue, new SendCommand.SendEach("q" + queue, delayed));
+            var delayed = Collections.nCopies(8_000, new SendingCommand.Sending(body, 1_000, -1));
+            apply(queue, new SendingCommand.SendEach("q" + queue, delayed));
         }
         time = 1_000;
         for (int entry = 1; entry <= 3; entry++) {
@@ -227,7 +227,10 @@ class ManyDeliveriesTest {
     @ValueSource(longs = {0, 1})
     void whoTakesGetsTheMessageBehindAnExpiredOneHoweverMuchEndsElsewhere(long keep) {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        apply(1, new SendCommand.SendEach("a", Collections.nCopies(10_000, new SendCommand.Sending(body, 1_000, -1))));
+        apply(
+                1,
+                new SendingCommand.SendEach(
+                        "a", Collections.nCopies(10_000, new SendingCommand.Sending(body, 1_000, -1))));
         apply(2, new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
         apply(3, new Command.Send("b", body));
         apply(4, new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 0L)));
@@ -309,10 +312,10 @@ class ManyDeliveriesTest {
     void whatCannotComeBackIsForgotten(boolean purged) {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         // What neighbours have in common is kept once, so here they differ.
-        List<SendCommand.Sending> sends = LongStream.range(0, 1_000)
-                .mapToObj(i -> new SendCommand.Sending(body, -1, 1_000 + i % 2))
+        List<SendingCommand.Sending> sends = LongStream.range(0, 1_000)
+                .mapToObj(i -> new SendingCommand.Sending(body, -1, 1_000 + i % 2))
                 .toList();
-        apply(++serial, new SendCommand.SendEach("q", sends));
+        apply(++serial, new SendingCommand.SendEach("q", sends));
         assertThat(((Result.Taken) apply(++serial, new Command.Take("q", 1_000))).count())
                 .isEqualTo(1_000);
         int before = state.snapshot().length;
@@ -342,12 +345,13 @@ class ManyDeliveriesTest {
     void anAckWithSendsCanBeRepeatedForTwentyMinutesHoweverManyOthersCome() {
         int many = 30_000;
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        List<SendCommand.To> sends = List.of(new SendCommand.To("mails", new SendCommand.Sending(body, -1, -1)));
+        List<SendingCommand.To> sends =
+                List.of(new SendingCommand.To("mails", new SendingCommand.Sending(body, -1, -1)));
         apply(1, new Command.SendAll("orders", Collections.nCopies(many, body)));
         var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", many, 0, 0, 7));
         List<Command> acks = LongStream.rangeClosed(1, many)
                 .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
-                .map(delivery -> (Command) new SendCommand.AckAndSend("orders", leased.queueUid(), delivery, sends))
+                .map(delivery -> (Command) new SendingCommand.AckAndSend("orders", leased.queueUid(), delivery, sends))
                 .toList();
         int serial = 3;
         for (Command ack : acks) {
@@ -376,7 +380,7 @@ class ManyDeliveriesTest {
         int serial = 2;
         for (int delivery = 1; delivery < 20; delivery++) {
             failAll(serial++, serial++);
-            List<Long> waits = state.messages("orders", Set.of(MessageState.DELAYED), 0, 50).stream()
+            List<Long> waits = state.messages("orders", Set.of(StoredState.DELAYED), 0, 50).stream()
                     .map(message -> message.until() - time)
                     .toList();
             assertThat(waits).hasSize(50).allMatch(inTheLastQuarterOf(longest));
@@ -385,9 +389,9 @@ class ManyDeliveriesTest {
             longest = Math.min(2 * longest, 300_000);
         }
         failAll(serial++, serial++);
-        assertThat(state.messages("orders", MessageState.DEAD, 0, 100))
+        assertThat(state.messages("orders", StoredState.DEAD, 0, 100))
                 .hasSize(50)
-                .allMatch(message -> message.state() == MessageState.FAILED && message.deliveries() == 20);
+                .allMatch(message -> message.state() == StoredState.FAILED && message.deliveries() == 20);
     }
 
     private static Predicate<Long> inTheLastQuarterOf(long longest) {
@@ -412,18 +416,18 @@ class ManyDeliveriesTest {
             Tracked message = new Tracked(id, 1, id, 10, 0);
             tracked.add(message);
             if (id % 100 == 0) {
-                tracked.change(message, MessageState.FAILED, 0);
+                tracked.change(message, StoredState.FAILED, 0);
             }
         }
-        assertThat(tracked.from(300, MessageState.DEAD))
+        assertThat(tracked.from(300, StoredState.DEAD))
                 .extracting(message -> message.id)
                 .hasSize(8);
-        assertThat(tracked.from(300, Set.of(MessageState.EXPIRED))).hasSize(8);
-        assertThat(tracked.from(300, Set.of(MessageState.READY, MessageState.FAILED)))
+        assertThat(tracked.from(300, Set.of(StoredState.EXPIRED))).hasSize(8);
+        assertThat(tracked.from(300, Set.of(StoredState.READY, StoredState.FAILED)))
                 .hasSize(701);
-        tracked.change(Objects.requireNonNull(tracked.find(500)), MessageState.READY, 0);
+        tracked.change(Objects.requireNonNull(tracked.find(500)), StoredState.READY, 0);
         tracked.remove(Objects.requireNonNull(tracked.find(600)));
-        assertThat(tracked.from(300, MessageState.DEAD)).hasSize(6);
+        assertThat(tracked.from(300, StoredState.DEAD)).hasSize(6);
     }
 
     private Result apply(int serial, Command command) {

@@ -2,7 +2,7 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.Ending;
-import io.raftqueue.internal.queue.SendCommand.Sending;
+import io.raftqueue.internal.queue.SendingCommand.Sending;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -38,7 +38,7 @@ final class PlainModel {
         final MessageBody content;
         long bodyQueue;
         long body;
-        MessageState state = MessageState.READY;
+        StoredState state = StoredState.READY;
         long until;
         int deliveries;
 
@@ -119,11 +119,11 @@ final class PlainModel {
         /** Ready, and no other message of its group is older or held. */
         boolean canBeHad(Message message) {
             String group = message.content.group();
-            return message.state == MessageState.READY
+            return message.state == StoredState.READY
                     && (group == null
                             || messages.values().stream()
                                     .filter(other -> group.equals(other.content.group()))
-                                    .noneMatch(other -> other.state == MessageState.LEASED
+                                    .noneMatch(other -> other.state == StoredState.LEASED
                                             || (other.id < message.id && !other.state.isDead())));
         }
 
@@ -131,7 +131,7 @@ final class PlainModel {
             return messages.values().stream().filter(this::canBeHad).toList();
         }
 
-        List<Message> in(Predicate<MessageState> states) {
+        List<Message> in(Predicate<StoredState> states) {
             return messages.values().stream()
                     .filter(message -> states.test(message.state))
                     .toList();
@@ -182,7 +182,7 @@ final class PlainModel {
         keys.values().removeIf(key -> key.isOver(time));
         for (PlainQueue queue : queues.values()) {
             for (Message message : List.copyOf(queue.messages.values())) {
-                boolean leased = message.state == MessageState.LEASED;
+                boolean leased = message.state == StoredState.LEASED;
                 long early = leased && mistake == Mistake.A_LEASE_ENDS_EARLY ? 50 : 0;
                 boolean over = message.until > 0 && message.until <= time + early;
                 if (leased && over) {
@@ -190,10 +190,10 @@ final class PlainModel {
                 }
                 boolean expires = message.expires > 0 && message.expires <= time;
                 if (expires
-                        && (message.state == MessageState.READY || message.state == MessageState.DELAYED)
+                        && (message.state == StoredState.READY || message.state == StoredState.DELAYED)
                         && queue.messages.containsKey(message.id)) {
                     expire(queue, message);
-                } else if (over && message.state == MessageState.DELAYED) {
+                } else if (over && message.state == StoredState.DELAYED) {
                     end(queue, message, false);
                 }
             }
@@ -203,7 +203,7 @@ final class PlainModel {
     private static void expire(PlainQueue queue, Message message) {
         if (queue.set(Setting.KEEP_EXPIRED) == 1) {
             message.known = true;
-            setAside(queue, message, MessageState.EXPIRED);
+            setAside(queue, message, StoredState.EXPIRED);
         } else {
             queue.messages.remove(message.id);
             queue.expired++;
@@ -221,13 +221,13 @@ final class PlainModel {
                 && most > 0
                 && message.deliveries >= most
                 && mistake != Mistake.A_POISON_MESSAGE_COMES_FOR_EVER) {
-            setAside(queue, message, MessageState.FAILED);
+            setAside(queue, message, StoredState.FAILED);
         } else {
-            message.state = MessageState.READY;
+            message.state = StoredState.READY;
         }
     }
 
-    private static void setAside(PlainQueue queue, Message message, MessageState why) {
+    private static void setAside(PlainQueue queue, Message message, StoredState why) {
         message.state = why;
         message.until = 0;
         message.receiptCounts = false;
@@ -309,10 +309,10 @@ final class PlainModel {
         }
         boolean creates = command instanceof Command.Send
                 || command instanceof Command.SendAll
-                || command instanceof SendCommand.SendEach
+                || command instanceof SendingCommand.SendEach
                 || command instanceof Command.Configure;
         if (queue == null
-                && command instanceof SendCommand.AckAndSend ack
+                && command instanceof SendingCommand.AckAndSend ack
                 && acksWithSends.containsKey(List.of(ack.queueUid(), ack.delivery()))) {
             return ackAndSend(new PlainQueue(0, 1), ack);
         }
@@ -357,9 +357,9 @@ final class PlainModel {
     }
 
     private Result deliver(PlainQueue queue, Command command) {
-        if (command instanceof SendCommand.SendEach each) {
+        if (command instanceof SendingCommand.SendEach each) {
             return sendEach(queue, each);
-        } else if (command instanceof SendCommand.AckAndSend ack) {
+        } else if (command instanceof SendingCommand.AckAndSend ack) {
             return ackAndSend(queue, ack);
         } else if (command instanceof DeliveryCommand.Lease lease) {
             return lease(queue, lease);
@@ -371,22 +371,22 @@ final class PlainModel {
             return settle(queue, extend.queueUid(), extend.deliveries(), delivery -> {
                 Message message = held(queue, delivery);
                 if (message == null
-                        || !(message.state == MessageState.LEASED
+                        || !(message.state == StoredState.LEASED
                                 || (queue.canBeHad(message) && !hasExpired(message)))) {
                     return false;
                 }
                 long millis = extend.leaseMillis() < 0 ? queue.set(Setting.LEASE) : extend.leaseMillis();
-                message.until = Math.max(message.state == MessageState.LEASED ? message.until : 0, time + millis);
-                message.state = MessageState.LEASED;
+                message.until = Math.max(message.state == StoredState.LEASED ? message.until : 0, time + millis);
+                message.state = StoredState.LEASED;
                 return true;
             });
         } else if (command instanceof DeliveryCommand.Requeue requeue) {
-            List<Message> dead = queue.in(MessageState::isDead).stream()
+            List<Message> dead = queue.in(StoredState::isDead).stream()
                     .filter(message -> requeue.id() == 0 || message.id == requeue.id())
                     .limit(requeue.max())
                     .toList();
             dead.forEach(message -> {
-                message.state = MessageState.READY;
+                message.state = StoredState.READY;
                 message.deliveries = 0;
                 message.error = null;
                 message.errorBody = 0;
@@ -401,14 +401,14 @@ final class PlainModel {
             if (delete.onlyDead() && (message == null || !message.state.isDead())) {
                 return new Result.Deleted(false);
             }
-            if (message != null && message.state == MessageState.LEASED) {
+            if (message != null && message.state == StoredState.LEASED) {
                 return new Result.Refused(Result.Refusal.LEASED);
             }
             queue.messages.remove(delete.id());
             queue.purged += message == null ? 0 : 1;
             return new Result.Deleted(message != null);
         } else if (command instanceof DeliveryCommand.PurgeDead) {
-            List<Message> dead = queue.in(MessageState::isDead);
+            List<Message> dead = queue.in(StoredState::isDead);
             dead.forEach(message -> queue.messages.remove(message.id));
             queue.purged += dead.size();
             return new Result.Purged(dead.size());
@@ -466,7 +466,7 @@ final class PlainModel {
         message.timeToLive = sending.timeToLiveMillis();
         message.expires = life == 0 ? 0 : time + life;
         if (delay > 0) {
-            message.state = MessageState.DELAYED;
+            message.state = StoredState.DELAYED;
             message.until = time + delay;
         }
         queue.messages.put(id, message);
@@ -494,11 +494,11 @@ final class PlainModel {
         return known == null || known.isOver(time) || mistake == Mistake.A_KEY_IS_FORGOTTEN ? null : known;
     }
 
-    private static Result refused(Result.Refusal why, int at, SendCommand.SendEach each) {
+    private static Result refused(Result.Refusal why, int at, SendingCommand.SendEach each) {
         return new Result.Refused(why, each.bodies() == 1 ? -1 : at);
     }
 
-    private Result sendEach(PlainQueue queue, SendCommand.SendEach each) {
+    private Result sendEach(PlainQueue queue, SendingCommand.SendEach each) {
         List<MessageBody> fresh = new ArrayList<>();
         int refused = -1;
         for (int i = 0; i < each.bodies(); i++) {
@@ -536,8 +536,8 @@ final class PlainModel {
         return new Result.SentEach(ids);
     }
 
-    private record Acked(List<SendCommand.To> sends, List<Long> ids) {
-        boolean same(List<SendCommand.To> others) {
+    private record Acked(List<SendingCommand.To> sends, List<Long> ids) {
+        boolean same(List<SendingCommand.To> others) {
             return others.size() == sends.size()
                     && IntStream.range(0, sends.size())
                             .allMatch(i ->
@@ -554,7 +554,7 @@ final class PlainModel {
 
     private final Map<List<Object>, Acked> acksWithSends = new HashMap<>();
 
-    private Result ackAndSend(PlainQueue queue, SendCommand.AckAndSend ack) {
+    private Result ackAndSend(PlainQueue queue, SendingCommand.AckAndSend ack) {
         Acked before = acksWithSends.get(List.of(ack.queueUid(), ack.delivery()));
         if (before != null) {
             return before.same(ack.sends())
@@ -587,7 +587,7 @@ final class PlainModel {
             return new Result.Refused(Result.Refusal.TOO_MANY_QUEUES);
         }
         List<Long> ids = new ArrayList<>();
-        for (SendCommand.To to : mistake == Mistake.AN_ACK_FORGETS_ITS_SENDS
+        for (SendingCommand.To to : mistake == Mistake.AN_ACK_FORGETS_ITS_SENDS
                 ? ack.sends().subList(1, ack.sends().size())
                 : ack.sends()) {
             PlainQueue target = queues.get(to.queue());
@@ -633,9 +633,9 @@ final class PlainModel {
     }
 
     private static Result purge(PlainQueue queue) {
-        List<Message> gone = queue.in(state -> state == MessageState.READY || state == MessageState.DELAYED);
+        List<Message> gone = queue.in(state -> state == StoredState.READY || state == StoredState.DELAYED);
         gone.forEach(message -> queue.messages.remove(message.id));
-        queue.in(state -> state == MessageState.LEASED).forEach(message -> message.purged = true);
+        queue.in(state -> state == StoredState.LEASED).forEach(message -> message.purged = true);
         queue.out.clear();
         queue.purged += gone.size();
         return new Result.Purged(gone.size());
@@ -643,7 +643,7 @@ final class PlainModel {
 
     private List<Message> ready(PlainQueue queue) {
         if (mistake == Mistake.TWO_OF_A_GROUP_ARE_OUT) {
-            return queue.in(state -> state == MessageState.READY);
+            return queue.in(state -> state == StoredState.READY);
         }
         if (mistake == Mistake.WHAT_COMES_BACK_IS_LAST) {
             return queue.ready().stream()
@@ -708,7 +708,7 @@ final class PlainModel {
         long millis = lease.leaseMillis() == 0 ? queue.set(Setting.LEASE) : lease.leaseMillis();
         for (Message message : run) {
             queue.redelivered += message.entry > 0 ? 1 : 0;
-            message.state = MessageState.LEASED;
+            message.state = StoredState.LEASED;
             message.until = time + millis;
             message.deliveries++;
             message.entry = index;
@@ -762,8 +762,8 @@ final class PlainModel {
             return gone != null
                     && gone.entry == delivery.entry()
                     && (rejects
-                            ? gone.state == MessageState.REJECTED
-                            : gone.state == MessageState.READY || gone.state == MessageState.DELAYED);
+                            ? gone.state == StoredState.REJECTED
+                            : gone.state == StoredState.READY || gone.state == StoredState.DELAYED);
         }
         message.receiptCounts = false;
         if (nack.error() != null && !message.purged) {
@@ -773,14 +773,14 @@ final class PlainModel {
         if (message.purged) {
             end(queue, message, false);
         } else if (rejects) {
-            setAside(queue, message, MessageState.REJECTED);
+            setAside(queue, message, StoredState.REJECTED);
         } else if (nack.ending() == Ending.RELEASE) {
             message.deliveries--;
             end(queue, message, false);
         } else {
             end(queue, message, true);
-            if (message.state == MessageState.READY && nack.delayMillis() > 0) {
-                message.state = MessageState.DELAYED;
+            if (message.state == StoredState.READY && nack.delayMillis() > 0) {
+                message.state = StoredState.DELAYED;
                 message.until = time + nack.delayMillis();
             }
         }

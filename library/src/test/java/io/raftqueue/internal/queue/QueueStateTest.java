@@ -67,7 +67,7 @@ class QueueStateTest {
     void whoStartsFromASnapshotOfAnyLevelGoesOnAsTheOthers() {
         QueueState restarted = new QueueState();
         MessageBody body = new MessageBody(new byte[3], "text/plain", Map.of(), 5, null);
-        var lived = new SendCommand.SendEach("orders", List.of(new SendCommand.Sending(body, -1, 5_000)));
+        var lived = new SendingCommand.SendEach("orders", List.of(new SendingCommand.Sending(body, -1, 5_000)));
         Command again =
                 new Command.PutBack("orders", 1, List.of(new Command.Returned(1, body), new Command.Returned(2, body)));
         int serial = 0;
@@ -299,11 +299,11 @@ class QueueStateTest {
         MessageBody body = new MessageBody(new byte[0], "text/plain", Map.of(), 0, null);
         apply(1, new Command.Send("orders", body), Changes.NONE);
         var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", 1, 0, 0, 7), Changes.NONE);
-        var ack = new SendCommand.AckAndSend(
+        var ack = new SendingCommand.AckAndSend(
                 "orders",
                 leased.queueUid(),
                 new DeliveryCommand.Delivery(leased.firstId(), leased.entry()),
-                List.of(new SendCommand.To("bills", body)));
+                List.of(new SendingCommand.To("bills", body)));
         Result first = apply(3, ack, Changes.NONE);
         assertThat(first).isInstanceOf(Result.SentEach.class);
         apply(4, new Command.DeleteQueue("orders"), Changes.NONE);
@@ -315,12 +315,12 @@ class QueueStateTest {
     void keysWithoutAWindowAreNotKept() {
         apply(1, new Command.Configure("orders", Map.of(Setting.DEDUPLICATION_WINDOW, 0L)), Changes.NONE);
         int before = state.snapshot().length;
-        List<SendCommand.Sending> keyed = new ArrayList<>();
+        List<SendingCommand.Sending> keyed = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
-            keyed.add(new SendCommand.Sending(
+            keyed.add(new SendingCommand.Sending(
                     new MessageBody(new byte[0], "text/plain", Map.of(), 0, "key " + i), -1, -1));
         }
-        apply(2, new SendCommand.SendEach("orders", keyed), Changes.NONE);
+        apply(2, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
         apply(3, new Command.Purge("orders"), Changes.NONE);
 
         assertThat(state.snapshot().length).isLessThan(before + 6_000); // the answers are kept for a while
@@ -331,20 +331,20 @@ class QueueStateTest {
     @Test
     void aKeyWhoseWindowWasOverStaysOver() {
         setWindow(1, 1_000);
-        List<SendCommand.Sending> keyed = new ArrayList<>();
+        List<SendingCommand.Sending> keyed = new ArrayList<>();
         for (int i = 0; i < 1_500; i++) {
-            keyed.add(new SendCommand.Sending(
+            keyed.add(new SendingCommand.Sending(
                     new MessageBody(new byte[0], "text/plain", Map.of(), 0, "key " + i), -1, -1));
         }
-        var first = (Result.SentEach) apply(2, new SendCommand.SendEach("orders", keyed), Changes.NONE);
+        var first = (Result.SentEach) apply(2, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
         time = 3_000;
         setWindow(3, 600_000);
         state = QueueState.restore(state.snapshot());
 
-        var second = (Result.SentEach) apply(4, new SendCommand.SendEach("orders", keyed), Changes.NONE);
+        var second = (Result.SentEach) apply(4, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
 
         assertThat(second.ids()).doesNotContainAnyElementsOf(first.ids());
-        assertThat(apply(5, new SendCommand.SendEach("orders", keyed), Changes.NONE))
+        assertThat(apply(5, new SendingCommand.SendEach("orders", keyed), Changes.NONE))
                 .as("within the new window")
                 .isEqualTo(second);
     }

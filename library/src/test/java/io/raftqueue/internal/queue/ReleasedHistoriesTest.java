@@ -191,13 +191,13 @@ class ReleasedHistoriesTest {
                             random.nextBoolean() ? message(null) : null);
                 case 3 -> new DeliveryCommand.Extend(queue, run.queueUid(), some, random.nextInt(9_000));
                 case 4, 5, 6 ->
-                    new SendCommand.AckAndSend(
+                    new SendingCommand.AckAndSend(
                             queue,
                             run.queueUid(),
                             some.get(0),
                             List.of(
-                                    new SendCommand.To(queue(), message(null)),
-                                    new SendCommand.To(queue(), sending(null))));
+                                    new SendingCommand.To(queue(), message(null)),
+                                    new SendingCommand.To(queue(), sending(null))));
                 default -> new DeliveryCommand.Ack(queue, run.queueUid(), some);
             };
         }
@@ -220,7 +220,7 @@ class ReleasedHistoriesTest {
         }
 
         private Command rewrite(String queue) {
-            List<StoredMessage> some = state.messages(queue, Collections.singleton(MessageState.READY), 0, 3);
+            List<StoredMessage> some = state.messages(queue, Collections.singleton(StoredState.READY), 0, 3);
             QueueFigures figures = state.figures(queue);
             if (some.isEmpty() || figures == null) {
                 return new DeliveryCommand.PassTime(queue);
@@ -235,17 +235,17 @@ class ReleasedHistoriesTest {
         }
 
         private Command sendEach(String queue) {
-            List<SendCommand.Sending> all = new ArrayList<>();
+            List<SendingCommand.Sending> all = new ArrayList<>();
             for (int i = random.nextInt(Math.min(size, 500)); i >= 0; i--) {
                 all.add(sending(random.nextInt(3) == 0 ? "k" + random.nextInt(9 * size) : null));
             }
-            return new SendCommand.SendEach(queue, all);
+            return new SendingCommand.SendEach(queue, all);
         }
 
-        private SendCommand.Sending sending(String key) {
+        private SendingCommand.Sending sending(String key) {
             boolean grouped = key == null && random.nextInt(4) == 0;
             MessageBody message = message(key);
-            return new SendCommand.Sending(
+            return new SendingCommand.Sending(
                     grouped
                             ? new MessageBody(
                                     message.payload(),

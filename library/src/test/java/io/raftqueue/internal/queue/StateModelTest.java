@@ -318,7 +318,7 @@ class StateModelTest {
 
         private void compare(String name, PlainModel.PlainQueue queue) {
             assertThat(figures.get(name)).extracting(QueueFigures::sent).isEqualTo(queue.sent);
-            List<StoredMessage> all = state.messages(name, EnumSet.allOf(MessageState.class), 0, Integer.MAX_VALUE);
+            List<StoredMessage> all = state.messages(name, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE);
             assertThat(all.stream().map(StoredMessage::id).toList()).isEqualTo(List.copyOf(queue.messages.keySet()));
             for (StoredMessage message : all) {
                 PlainModel.Message plain = queue.messages.get(message.id());
@@ -346,7 +346,7 @@ class StateModelTest {
 
         /** So few messages wait here that bytes and times are exact. */
         private static QueueFigures plainFigures(String name, PlainModel.PlainQueue queue) {
-            List<PlainModel.Message> ready = queue.in(state -> state == MessageState.READY);
+            List<PlainModel.Message> ready = queue.in(state -> state == StoredState.READY);
             List<PlainModel.Message> toBeHad = queue.ready();
             PlainModel.Message head = toBeHad.isEmpty() ? null : toBeHad.get(0);
             return new QueueFigures(
@@ -362,9 +362,9 @@ class StateModelTest {
                     queue.putBack,
                     queue.refused,
                     new QueueFigures.Deliveries(
-                            queue.in(state -> state == MessageState.LEASED).size(),
-                            queue.in(state -> state == MessageState.DELAYED).size(),
-                            queue.in(MessageState::isDead).size(),
+                            queue.in(state -> state == StoredState.LEASED).size(),
+                            queue.in(state -> state == StoredState.DELAYED).size(),
+                            queue.in(StoredState::isDead).size(),
                             ready.size() - toBeHad.size(),
                             queue.acked.size(),
                             queue.redelivered,
@@ -454,13 +454,13 @@ class StateModelTest {
                                     random.nextInt(2_000) + 1L));
                 case 41, 42, 43, 44, 45, 46 -> sendEach(queue);
                 case 47, 48 ->
-                    new SendCommand.AckAndSend(
+                    new SendingCommand.AckAndSend(
                             queue,
                             uid(queue),
                             deliveries(queue).get(0),
                             List.of(
-                                    new SendCommand.To("q" + random.nextInt(MAX_QUEUES + 1), timed()),
-                                    new SendCommand.To("q" + random.nextInt(MAX_QUEUES + 1), timed())));
+                                    new SendingCommand.To("q" + random.nextInt(MAX_QUEUES + 1), timed()),
+                                    new SendingCommand.To("q" + random.nextInt(MAX_QUEUES + 1), timed())));
                 case 4, 5, 6, 7 -> new Command.Take(queue, 1 + random.nextInt(4), random.nextInt(3) * 10L);
                 case 8, 9, 10, 11 -> putBack(queue);
                 case 12, 13, 14, 15, 16, 17 ->
@@ -483,10 +483,10 @@ class StateModelTest {
         }
 
         /** Mostly as the settings of its queue say. */
-        private SendCommand.Sending timed() {
+        private SendingCommand.Sending timed() {
             MessageBody message = plain();
             boolean own = message.sentAtMillis() < 2;
-            return new SendCommand.Sending(message, own ? 300 : -1, own ? 600 : -1);
+            return new SendingCommand.Sending(message, own ? 300 : -1, own ? 600 : -1);
         }
 
         /** Few contents, so that a repetition is often the same. */
@@ -495,7 +495,7 @@ class StateModelTest {
         }
 
         private Command sendEach(String queue) {
-            List<SendCommand.Sending> sendings = new ArrayList<>();
+            List<SendingCommand.Sending> sendings = new ArrayList<>();
             for (int i = 0; i <= random.nextInt(3); i++) {
                 int key = random.nextInt(12);
                 boolean grouped = random.nextBoolean();
@@ -505,12 +505,12 @@ class StateModelTest {
                         grouped ? Map.of(MessageBody.GROUP, "g" + key % 3) : Map.of(),
                         random.nextInt(100_000),
                         key < 6 ? "k" + key + grouped : null);
-                sendings.add(new SendCommand.Sending(
+                sendings.add(new SendingCommand.Sending(
                         message,
                         grouped ? random.nextInt(2) - 1 : Math.max(-1, random.nextInt(4) * 200L - 1),
                         Math.max(-1, random.nextInt(5) * 300L - 300)));
             }
-            return new SendCommand.SendEach(queue, sendings);
+            return new SendingCommand.SendEach(queue, sendings);
         }
 
         private long uid(String name) {

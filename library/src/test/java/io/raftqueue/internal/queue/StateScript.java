@@ -191,30 +191,30 @@ final class StateScript implements Changes {
                         Integer.parseInt(words[3]),
                         command(line.split(" +", 5)[4]));
             case "each" ->
-                new SendCommand.SendEach(
+                new SendingCommand.SendEach(
                         queue, Arrays.stream(words).skip(2).map(this::sending).toList());
             case "finish" ->
-                new SendCommand.AckAndSend(
+                new SendingCommand.AckAndSend(
                         queue,
                         uid(queue),
                         deliveries(words[2]).get(0),
                         Arrays.stream(words)
                                 .skip(3)
                                 .map(word -> word.split("=", 2))
-                                .map(parts -> new SendCommand.To(parts[0], sending(parts[1])))
+                                .map(parts -> new SendingCommand.To(parts[0], sending(parts[1])))
                                 .toList());
             default -> throw new IllegalArgumentException("no such command: " + line);
         };
     }
 
     /** TEXT, and perhaps =GROUP, :KEY, ~TTL, +DELAY */
-    private SendCommand.Sending sending(String word) {
+    private SendingCommand.Sending sending(String word) {
         Matcher parts = SENDING.matcher(word);
         if (!parts.matches()) {
             throw new IllegalArgumentException("no such message: " + word);
         }
         MessageBody plain = message(parts.group(1));
-        return new SendCommand.Sending(
+        return new SendingCommand.Sending(
                 new MessageBody(
                         plain.payload(),
                         plain.contentType(),
@@ -329,7 +329,7 @@ final class StateScript implements Changes {
     }
 
     private String messages(String queue) {
-        return orNone(state.messages(queue, EnumSet.allOf(MessageState.class), 0, 100).stream()
+        return orNone(state.messages(queue, EnumSet.allOf(StoredState.class), 0, 100).stream()
                 .map(message -> message.id() + " " + message.state().name().toLowerCase(Locale.ROOT)
                         + (message.until() == 0 ? "" : " until " + message.until() / 1_000)
                         + (message.deliveries() == 0 ? "" : " #" + message.deliveries())

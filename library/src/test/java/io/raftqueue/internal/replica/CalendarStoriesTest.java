@@ -6,7 +6,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +23,9 @@ class CalendarStoriesTest {
     private static long send(NodeStory story, long delaySeconds, long timeToLiveSeconds, String key) {
         Result sent = story.answered(story.submit(
                 story.leader(),
-                new SendCommand.SendEach(
+                new SendingCommand.SendEach(
                         NodeStory.QUEUE,
-                        List.of(new SendCommand.Sending(
+                        List.of(new SendingCommand.Sending(
                                 body(key),
                                 delaySeconds > 0 ? delaySeconds * 1_000 : -1,
                                 timeToLiveSeconds > 0 ? timeToLiveSeconds * 1_000 : -1))),

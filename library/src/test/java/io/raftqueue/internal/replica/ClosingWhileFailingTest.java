@@ -11,8 +11,8 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.AbstractSet;
@@ -99,9 +99,9 @@ class ClosingWhileFailingTest {
                 .join();
         CompletableFuture<Replica.Messages> call = replica.messages(
                 ReplicasFixture.QUEUE,
-                new AbstractSet<MessageState>() {
+                new AbstractSet<StoredState>() {
                     @Override
-                    public Iterator<MessageState> iterator() {
+                    public Iterator<StoredState> iterator() {
                         throw new IllegalStateException("broken");
                     }
 

@@ -6,7 +6,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -149,9 +149,9 @@ class DurationsSimulationTest {
 
     private long send(String queue, long delay, long timeToLive, String key) {
         var body = new MessageBody(new byte[10], "text/plain", Map.of(), 0, key);
-        var sending = new SendCommand.Sending(body, delay, timeToLive);
+        var sending = new SendingCommand.Sending(body, delay, timeToLive);
         Result sent =
-                story.answered(story.submit(story.leader(), new SendCommand.SendEach(queue, List.of(sending)), 30));
+                story.answered(story.submit(story.leader(), new SendingCommand.SendEach(queue, List.of(sending)), 30));
         return ((Result.SentEach) sent).ids().get(0);
     }
 

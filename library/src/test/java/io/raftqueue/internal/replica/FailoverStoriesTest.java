@@ -310,7 +310,7 @@ class FailoverStoriesTest {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RunningReplica replica = cluster.replica(1);
             long now = System.nanoTime();
-            replica.core.calls.enter(Call.read(
+            replica.core.calls.enter(OpenCall.read(
                     new CompletableFuture<Void>() {
                         @Override
                         public boolean completeExceptionally(Throwable late) {

@@ -6,9 +6,9 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.List;
@@ -64,7 +64,7 @@ class FailureTextStoriesTest {
         snapshotAndRestartAll();
 
         List<StoredMessage> messages =
-                story.leader().core.state().messages(NodeStory.QUEUE, EnumSet.allOf(MessageState.class), 0, 9);
+                story.leader().core.state().messages(NodeStory.QUEUE, EnumSet.allOf(StoredState.class), 0, 9);
         assertThat(messages)
                 .extracting(each -> read(each.bodyQueue(), each.body()))
                 .containsExactly("a", "b", "c");

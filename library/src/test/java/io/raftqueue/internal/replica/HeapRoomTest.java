@@ -11,7 +11,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import java.util.Collections;
 import java.util.List;
@@ -33,7 +33,7 @@ class HeapRoomTest {
 
     @Test
     void ofDelayedMessagesNoMoreComeThanTheHeapHolds() {
-        apply(new SendCommand.SendEach("q", Collections.nCopies(999, delayed())));
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(999, delayed())));
         assertThat(isRefused(sendDelayed())).isFalse();
 
         apply(sendDelayed());
@@ -53,7 +53,7 @@ class HeapRoomTest {
     /** Otherwise several large batches at once would each find room. */
     @Test
     void whatIsUnderWayCountsAsIfItWereThere() {
-        Command half = new SendCommand.SendEach("q", Collections.nCopies(501, delayed()));
+        Command half = new SendingCommand.SendEach("q", Collections.nCopies(501, delayed()));
         long growth = HeapRoom.growth(half, state::figures);
         assertThat(isRefused(half)).isFalse();
         room.underWay.add(growth);
@@ -81,7 +81,7 @@ class HeapRoomTest {
 
     private static Command keyed(int number) {
         var message = new MessageBody(new byte[1], "text/plain", Map.of(), 0, "k" + number);
-        return new SendCommand.SendEach("q", List.of(new SendCommand.Sending(message, -1, -1)));
+        return new SendingCommand.SendEach("q", List.of(new SendingCommand.Sending(message, -1, -1)));
     }
 
     /** Else workers that reject everything would end all nodes. When some are requeued, work goes on. */
@@ -143,7 +143,7 @@ class HeapRoomTest {
     @Test
     void messagesThatNeverExpireInAQueueWithATimeToLiveCountToo() {
         apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
-        Command send = new SendCommand.SendEach("q", List.of(new SendCommand.Sending(PLAIN, -1, 0)));
+        Command send = new SendingCommand.SendEach("q", List.of(new SendingCommand.Sending(PLAIN, -1, 0)));
         for (int i = 0; i < 1_001; i++) {
             apply(send);
         }
@@ -154,16 +154,16 @@ class HeapRoomTest {
     /** It removes one message and may add a hundred. */
     @Test
     void anAckThatSendsManyDelayedMessagesIsRefusedToo() {
-        apply(new SendCommand.SendEach("q", Collections.nCopies(1_001, delayed())));
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(1_001, delayed())));
         var delivery = new DeliveryCommand.Delivery(1, 1);
-        var to = new SendCommand.To("q", delayed());
-        var ack = new SendCommand.AckAndSend("q", 1, delivery, Collections.nCopies(100, to));
+        var to = new SendingCommand.To("q", delayed());
+        var ack = new SendingCommand.AckAndSend("q", 1, delivery, Collections.nCopies(100, to));
         assertThat(isRefused(sendDelayed())).isTrue();
         assertThat(isRefused(ack)).as("workers empty a full queue into others").isFalse();
 
-        apply(new SendCommand.SendEach("q", Collections.nCopies(250, delayed())));
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(250, delayed())));
         assertThat(isRefused(ack)).isTrue();
-        assertThat(isRefused(new SendCommand.AckAndSend("q", 1, delivery, List.of(to))))
+        assertThat(isRefused(new SendingCommand.AckAndSend("q", 1, delivery, List.of(to))))
                 .isFalse();
     }
 
@@ -171,12 +171,12 @@ class HeapRoomTest {
         return new DeliveryCommand.Lease("q", 600, 0, 0, 7);
     }
 
-    private static SendCommand.Sending delayed() {
-        return new SendCommand.Sending(PLAIN, 1_000, -1);
+    private static SendingCommand.Sending delayed() {
+        return new SendingCommand.Sending(PLAIN, 1_000, -1);
     }
 
     private static Command sendDelayed() {
-        return new SendCommand.SendEach("q", List.of(delayed()));
+        return new SendingCommand.SendEach("q", List.of(delayed()));
     }
 
     private boolean isRefused(Command command) {

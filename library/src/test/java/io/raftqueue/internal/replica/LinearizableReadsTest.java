@@ -23,7 +23,7 @@ class LinearizableReadsTest {
 
     private CompletableFuture<Void> read() {
         CompletableFuture<Void> caller = new CompletableFuture<>();
-        Call<Void> call = Call.read(caller, SECOND, 0);
+        OpenCall<Void> call = OpenCall.read(caller, SECOND, 0);
         calls.enter(call);
         reads.add(call);
         return caller;

@@ -13,7 +13,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -56,8 +56,8 @@ class NearlyFullDiskTest {
         List<Command> sends = List.of(
                 new Command.Send("q", body),
                 new Command.SendAll("q", List.of(body)),
-                new SendCommand.SendEach("q", List.of(new SendCommand.Sending(body, -1, -1))),
-                new SendCommand.AckAndSend("q", 1, delivery, List.of(new SendCommand.To("q", body))));
+                new SendingCommand.SendEach("q", List.of(new SendingCommand.Sending(body, -1, -1))),
+                new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.To("q", body))));
         try (Replica replica = Replica.start(options)) {
             assertThat(replica.submit(new Command.Purge("q"), System.nanoTime() + DEADLINE))
                     .succeedsWithin(Duration.ofSeconds(20));

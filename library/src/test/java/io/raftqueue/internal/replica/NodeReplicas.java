@@ -6,10 +6,10 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -154,7 +154,7 @@ public final class NodeReplicas implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Messages> messages(String queue, Set<MessageState> states, long fromId, int limit) {
+        public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
             return call(caller -> {
                 QueueFigures figures = figures(queue);
                 QueueState state = member.core.state();

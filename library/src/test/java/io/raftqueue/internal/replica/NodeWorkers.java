@@ -6,11 +6,11 @@ import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.Ending;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.MessageState;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.CommittedDeliveries.Job;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -240,7 +240,7 @@ final class NodeWorkers {
             return;
         }
         for (StoredMessage m :
-                at.core.state().messages(QUEUE, EnumSet.allOf(MessageState.class), 0, Integer.MAX_VALUE)) {
+                at.core.state().messages(QUEUE, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE)) {
             read(at, m.id(), m.bodyQueue(), m.body());
             if (m.errorQueue() > 0 && at.core.log.body(m.errorQueue(), m.errorBody()) == null) {
                 nodes.wrong("body: " + at.name + " cannot read the error of " + m);
@@ -311,7 +311,7 @@ final class NodeWorkers {
         long time = leader.core.calendar.now(leader.now());
         for (StoredMessage m : leader.core
                 .state()
-                .messages(QUEUE, EnumSet.of(MessageState.LEASED, MessageState.DELAYED), 0, Integer.MAX_VALUE)) {
+                .messages(QUEUE, EnumSet.of(StoredState.LEASED, StoredState.DELAYED), 0, Integer.MAX_VALUE)) {
             if (time - m.until() > ENDS_MILLIS && nodes.now - served > 2 * ENDS_MILLIS * SimulatedNodes.MILLI) {
                 nodes.wrong("lease: its time was up at " + m.until() + ", now it is " + time
                         + " and nothing came of it: " + m);

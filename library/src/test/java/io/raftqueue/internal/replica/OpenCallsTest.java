@@ -6,7 +6,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.replica.Call.Stage;
+import io.raftqueue.internal.replica.OpenCall.Stage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,26 +20,26 @@ class OpenCallsTest {
     private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share());
     private final List<String> late = new ArrayList<>();
 
-    private Call<String> call(boolean changes) {
-        return entered(new Call<>(new CompletableFuture<>(), late::add, 0, changes, DEADLINE, 0));
+    private OpenCall<String> call(boolean changes) {
+        return entered(new OpenCall<>(new CompletableFuture<>(), late::add, 0, changes, DEADLINE, 0));
     }
 
-    private Call<String> entered(Call<String> call) {
+    private OpenCall<String> entered(OpenCall<String> call) {
         assertThat(calls.enter(call)).isTrue();
         return call;
     }
 
-    private Call<String> large(int bytes) {
-        return new Call<>(new CompletableFuture<>(), late::add, bytes, true, DEADLINE, 0);
+    private OpenCall<String> large(int bytes) {
+        return new OpenCall<>(new CompletableFuture<>(), late::add, bytes, true, DEADLINE, 0);
     }
 
-    private static Throwable failure(Call<?> call) {
+    private static Throwable failure(OpenCall<?> call) {
         return call.caller.handle((value, why) -> why).join();
     }
 
     @Test
     void whatTheRaftThreadDidNotComeToNeverBegins() {
-        Call<String> change = call(true);
+        OpenCall<String> change = call(true);
         calls.tick(DEADLINE - 1, () -> "the state");
         assertThat(change.caller).isNotDone();
         calls.tick(DEADLINE, () -> "the state");
@@ -52,9 +52,9 @@ class OpenCallsTest {
 
     @Test
     void whatWasBegunMayStillBeApplied() {
-        Call<String> change = call(true);
-        Call<String> read = call(false);
-        for (Call<String> call : List.of(change, read)) {
+        OpenCall<String> change = call(true);
+        OpenCall<String> read = call(false);
+        for (OpenCall<String> call : List.of(change, read)) {
             call.advance(Stage.HANDED_IN, Stage.WAITING);
             assertThat(call.begin()).isTrue();
         }
@@ -65,7 +65,7 @@ class OpenCallsTest {
 
     @Test
     void whoLeavesBeforeItBeginsIsToldThatNothingCameOfIt() {
-        Call<String> change = call(true);
+        OpenCall<String> change = call(true);
         change.advance(Stage.HANDED_IN, Stage.WAITING);
         change.caller.cancel(false);
         calls.tick(DEADLINE, () -> "the state");
@@ -86,7 +86,7 @@ class OpenCallsTest {
                 return super.isDone();
             }
         };
-        Call<String> call = entered(new Call<>(caller, late::add, 0, true, DEADLINE, 0));
+        OpenCall<String> call = entered(new OpenCall<>(caller, late::add, 0, true, DEADLINE, 0));
         call.advance(Stage.HANDED_IN, Stage.WAITING);
         begins.set(true);
         boolean begun = call.begin();
@@ -104,7 +104,7 @@ class OpenCallsTest {
                 return super.completeExceptionally(failure);
             }
         };
-        Call<String> call = entered(new Call<>(caller, late::add, 0, true, DEADLINE, 0));
+        OpenCall<String> call = entered(new OpenCall<>(caller, late::add, 0, true, DEADLINE, 0));
         call.end(Stage.HANDED_IN, new OverloadedException("not applied"));
         assertThat(failure(call)).isInstanceOf(OverloadedException.class);
     }
@@ -112,9 +112,9 @@ class OpenCallsTest {
     @Test
     void soMuchMayWaitAndNoMore() {
         int half = (int) (OpenCalls.MAX_WAITING_BYTES / 2);
-        Call<String> first = entered(large(half));
+        OpenCall<String> first = entered(large(half));
         entered(large(half));
-        Call<String> refused = large(half);
+        OpenCall<String> refused = large(half);
         assertThat(calls.enter(refused)).isFalse();
         assertThat(failure(refused)).isInstanceOf(OverloadedException.class);
         calls.left(first);

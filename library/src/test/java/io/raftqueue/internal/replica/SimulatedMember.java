@@ -238,7 +238,7 @@ final class SimulatedMember extends SilentEvents {
     }
 
     void read(CompletableFuture<Void> caller, long patienceNanos) {
-        Call<Void> call = Call.read(caller, now() + patienceNanos, now());
+        OpenCall<Void> call = OpenCall.read(caller, now() + patienceNanos, now());
         if (core.calls.enter(call)) {
             core.reads.add(call);
         }

@@ -6,7 +6,7 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +64,9 @@ class SnapshotsOnABusyDiskTest {
     void aLargeStateIsHashedOnThatThreadToo() {
         SimulatedMember node = story.leader();
         MessageBody body = new MessageBody(new byte[1], "application/octet-stream", Map.of(), 0, null);
-        var delayed = new SendCommand.Sending(body, 1_000_000, -1);
+        var delayed = new SendingCommand.Sending(body, 1_000_000, -1);
         story.answered(
-                story.submit(node, new SendCommand.SendEach("default", Collections.nCopies(20_001, delayed)), 20));
+                story.submit(node, new SendingCommand.SendEach("default", Collections.nCopies(20_001, delayed)), 20));
         PublishedStatus board = new PublishedStatus(node.core);
         long applied = node.core.state().appliedIndex();
 
@@ -116,8 +116,8 @@ class SnapshotsOnABusyDiskTest {
     void oldMessagesAreAppendedAgainAfterALackOfMemory() {
         SimulatedMember node = story.leader();
         MessageBody old = new MessageBody(new byte[500], "application/octet-stream", Map.of(), 0, null);
-        var delayed = new SendCommand.Sending(old, 1_000_000, -1);
-        story.answered(story.submit(node, new SendCommand.SendEach("default", List.of(delayed)), 20));
+        var delayed = new SendingCommand.Sending(old, 1_000_000, -1);
+        story.answered(story.submit(node, new SendingCommand.SendEach("default", List.of(delayed)), 20));
         node.noMemoryForBodies = true;
         for (int i = 0; i < 10; i++) {
             send(node, "default", 1);

@@ -82,7 +82,7 @@ class PemFilesTest {
             TestAuthority others = SHOP.below("others");
             X509Certificate[] other = {others.member("node02").certificate(), others.certificate};
             assertThat(read.trust().members(other, true)).hasSize(1);
-            assertThat(Rehearsal.ofMembers(read.members())).hasSize(2);
+            assertThat(TrialHandshake.ofMembers(read.members())).hasSize(2);
         }
     }
 
@@ -102,7 +102,7 @@ class PemFilesTest {
         Path file = file(key + Files.readString(directory.resolve("certificate")));
         try (NodeTls tls = NodeTls.ofServer(Tls.pem(file))) {
             assertThat(tls.daysLeft()).isBetween(29L, 30L);
-            assertThat(Rehearsal.ofServer(tls.https())).hasSize(1);
+            assertThat(TrialHandshake.ofServer(tls.https())).hasSize(1);
         }
     }
 

@@ -67,7 +67,7 @@ class StrangersAtTheRaftPortTest {
         SSLContext context = SSLContext.getInstance("TLS");
         KeyManager[] keys =
                 own.length == 0 ? null : new KeyManager[] {new OwnKey(own[0].key(), List.of(own[0].certificate()))};
-        context.init(keys, new TrustManager[] {new Rehearsal.TrustsAll()}, null);
+        context.init(keys, new TrustManager[] {new TrialHandshake.TrustsAll()}, null);
         return context;
     }
 

@@ -199,7 +199,7 @@ public final class ClusterClient {
 
         /** A refusal as a failure of the command: one line, with what to do. */
         public CommandFailure refused(NodeClient.Answer answer) {
-            return Refusals.of(server(), this.toString(), answer);
+            return RefusalText.of(server(), this.toString(), answer);
         }
 
         private HttpAnswer send() throws InterruptedException {

@@ -243,7 +243,7 @@ public final class QueueCommands {
             if (from.equals(to)) {
                 throw CommandFailure.usage("both are " + from + ": give another queue to move to");
             }
-            var leases = new Leases(server.connect(), from, Leases.USUAL, Duration.ofSeconds(30));
+            var leases = new HeldLeases(server.connect(), from, HeldLeases.USUAL, Duration.ofSeconds(30));
             leases.endOnSignal();
             var progress = new Progress("messages");
             long moved = 0;

@@ -46,7 +46,7 @@ public final class ReceiveCommand extends OfQueue.Some {
                             ? "--wait=" + wait + " is no time: write a number and a unit, such as 20s"
                             : "--max=" + max + " is no number of messages: write 1 or more");
         }
-        var leases = new Leases(server.connect(), queue, Leases.USUAL, Duration.ofSeconds(30));
+        var leases = new HeldLeases(server.connect(), queue, HeldLeases.USUAL, Duration.ofSeconds(30));
         leases.endOnSignal();
         Output out = server.output();
         // Who reads a pipe may go after any message, and then the next one has to stay.
@@ -65,7 +65,7 @@ public final class ReceiveCommand extends OfQueue.Some {
     }
 
     /** Removes those that were printed, also if a disk is full before the last one. */
-    private void print(Leases leases, Output out, List<Received> some, boolean first) throws InterruptedException {
+    private void print(HeldLeases leases, Output out, List<Received> some, boolean first) throws InterruptedException {
         List<String> table = bodyOnly || out.isJson() ? List.of() : table(some, first);
         int printed = 0;
         try {

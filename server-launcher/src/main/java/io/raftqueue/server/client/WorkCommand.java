@@ -97,7 +97,7 @@ public final class WorkCommand extends OfQueue {
             throw CommandFailure.runtime("there is no program " + command.get(0)
                     + " that can be run: correct its name, or make it executable");
         }
-        var leases = new Leases(server.connect(), queue, lease, PATIENCE);
+        var leases = new HeldLeases(server.connect(), queue, lease, PATIENCE);
         var free = new Semaphore(parallel);
         try (var children = new Children()) {
             Signals.hear(signal -> signalled(signal, children));
@@ -133,7 +133,7 @@ public final class WorkCommand extends OfQueue {
     }
 
     /** Nothing while no node serves: that passes. */
-    private List<Received> lease(Leases leases, int places, boolean atOnce) throws InterruptedException {
+    private List<Received> lease(HeldLeases leases, int places, boolean atOnce) throws InterruptedException {
         try {
             List<Received> some = leases.lease(Math.min(100, places), atOnce ? Duration.ZERO : WAIT);
             if (trouble != null) {
@@ -157,7 +157,7 @@ public final class WorkCommand extends OfQueue {
         }
     }
 
-    private void begin(Leases leases, Children children, Semaphore free, Duration timeout, Received message) {
+    private void begin(HeldLeases leases, Children children, Semaphore free, Duration timeout, Received message) {
         // The thread lives as long as the command.
         new Thread(
                         () -> {
@@ -176,7 +176,7 @@ public final class WorkCommand extends OfQueue {
                 .start();
     }
 
-    private void handle(Leases leases, Children children, Duration timeout, Received message)
+    private void handle(HeldLeases leases, Children children, Duration timeout, Received message)
             throws InterruptedException {
         if (stopping) {
             leases.settle(message, "release");

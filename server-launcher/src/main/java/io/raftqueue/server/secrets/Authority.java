@@ -1,9 +1,9 @@
 package io.raftqueue.server.secrets;
 
-import static io.raftqueue.server.secrets.Der.field;
-import static io.raftqueue.server.secrets.Der.oid;
-import static io.raftqueue.server.secrets.Der.plainField;
-import static io.raftqueue.server.secrets.Der.sequence;
+import static io.raftqueue.server.secrets.DerWriter.field;
+import static io.raftqueue.server.secrets.DerWriter.oid;
+import static io.raftqueue.server.secrets.DerWriter.plainField;
+import static io.raftqueue.server.secrets.DerWriter.sequence;
 
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
@@ -60,12 +60,12 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         byte[] signed = sign(
                 keys.getPrivate(),
                 issuer,
-                sequence(Der.time(now.minus(BEFORE)), Der.time(now.plus(LIFE))),
+                sequence(DerWriter.time(now.minus(BEFORE)), DerWriter.time(now.plus(LIFE))),
                 issuer,
                 keys.getPublic(),
-                extension("2.5.29.19", true, sequence(Der.bool(true), Der.integer(BigInteger.ZERO))),
-                extension("2.5.29.15", true, Der.namedBits(SIGN_CERTIFICATES, SIGN_REVOCATIONS)),
-                extension("2.5.29.14", false, Der.octets(keyId(keys.getPublic()))));
+                extension("2.5.29.19", true, sequence(DerWriter.bool(true), DerWriter.integer(BigInteger.ZERO))),
+                extension("2.5.29.15", true, DerWriter.namedBits(SIGN_CERTIFICATES, SIGN_REVOCATIONS)),
+                extension("2.5.29.14", false, DerWriter.octets(keyId(keys.getPublic()))));
         return new Authority(parse(signed), keys.getPrivate());
     }
 
@@ -81,20 +81,20 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         Instant end = now.plus(LIFE_OF_NODE);
         Instant last = certificate.getNotAfter().toInstant();
         var names = new ArrayList<byte[]>();
-        names.add(plainField(6, Der.ascii(member)));
+        names.add(plainField(6, DerWriter.ascii(member)));
         for (Host host : hosts) {
-            names.add(host.isAddress() ? plainField(7, host.address()) : plainField(2, Der.ascii(host.name())));
+            names.add(host.isAddress() ? plainField(7, host.address()) : plainField(2, DerWriter.ascii(host.name())));
         }
         byte[] signed = sign(
                 key,
                 certificate.getSubjectX500Principal().getEncoded(),
-                sequence(Der.time(now.minus(BEFORE)), Der.time(end.isBefore(last) ? end : last)),
+                sequence(DerWriter.time(now.minus(BEFORE)), DerWriter.time(end.isBefore(last) ? end : last)),
                 name(id.substring(0, Math.min(LONGEST_COMMON_NAME, id.length()))),
                 keys.getPublic(),
                 extension("2.5.29.19", true, sequence()),
-                extension("2.5.29.15", true, Der.namedBits(DIGITAL_SIGNATURE)),
+                extension("2.5.29.15", true, DerWriter.namedBits(DIGITAL_SIGNATURE)),
                 extension("2.5.29.37", false, sequence(oid("1.3.6.1.5.5.7.3.1"), oid("1.3.6.1.5.5.7.3.2"))),
-                extension("2.5.29.14", false, Der.octets(keyId(keys.getPublic()))),
+                extension("2.5.29.14", false, DerWriter.octets(keyId(keys.getPublic()))),
                 extension("2.5.29.35", false, sequence(plainField(0, keyIdOfCa()))),
                 extension("2.5.29.17", false, sequence(names.toArray(byte[][]::new))));
         return new Issued(parse(signed), keys.getPrivate());
@@ -132,8 +132,8 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
             throws GeneralSecurityException {
         byte[] algorithm = sequence(oid(ECDSA_WITH_SHA256));
         byte[] toSign = sequence(
-                field(0, Der.integer(BigInteger.TWO)), // version 3
-                Der.integer(new BigInteger(127, new SecureRandom()).setBit(126)),
+                field(0, DerWriter.integer(BigInteger.TWO)), // version 3
+                DerWriter.integer(new BigInteger(127, new SecureRandom()).setBit(126)),
                 algorithm,
                 issuer,
                 validity,
@@ -143,15 +143,17 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         Signature signature = Signature.getInstance("SHA256withECDSA");
         signature.initSign(issuerKey);
         signature.update(toSign);
-        return sequence(toSign, algorithm, Der.bits(signature.sign()));
+        return sequence(toSign, algorithm, DerWriter.bits(signature.sign()));
     }
 
     private static byte[] name(String commonName) {
-        return sequence(Der.set(sequence(oid(COMMON_NAME), Der.text(commonName))));
+        return sequence(DerWriter.set(sequence(oid(COMMON_NAME), DerWriter.text(commonName))));
     }
 
     private static byte[] extension(String id, boolean critical, byte[] value) {
-        return critical ? sequence(oid(id), Der.bool(true), Der.octets(value)) : sequence(oid(id), Der.octets(value));
+        return critical
+                ? sequence(oid(id), DerWriter.bool(true), DerWriter.octets(value))
+                : sequence(oid(id), DerWriter.octets(value));
     }
 
     /** 160 bits of the key's SHA-256 (RFC 7093). */

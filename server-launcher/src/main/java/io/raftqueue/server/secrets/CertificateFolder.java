@@ -58,14 +58,14 @@ public final class CertificateFolder {
             Files.createDirectories(folder);
             Authority created = Authority.create("RaftQueue CA of " + cluster, now);
             // The key first: it is never written again.
-            PrivateFile.write(key, Pem.of(created.key()));
-            PrivateFile.writePublic(certificate, Pem.of(created.certificate()));
+            PrivateFile.write(key, PemText.of(created.key()));
+            PrivateFile.writePublic(certificate, PemText.of(created.certificate()));
             return new CertificateFolder(folder, cluster, created, true);
         }
         var known = new Authority(
-                Pem.certificate(Files.readString(certificate))
+                PemText.certificate(Files.readString(certificate))
                         .orElseThrow(() -> new IllegalStateException(certificate + " has no certificate")),
-                Pem.key(Files.readString(key))
+                PemText.key(Files.readString(key))
                         .orElseThrow(() -> new IllegalStateException(
                                 key + " is no key as this command writes it (BEGIN PRIVATE KEY): sign with the tools"
                                         + " that made it")));
@@ -103,7 +103,7 @@ public final class CertificateFolder {
 
     /** The certificate that the node has so far. */
     public Optional<X509Certificate> certificate(String id) throws IOException, GeneralSecurityException {
-        return Files.exists(file(id)) ? Pem.certificate(Files.readString(file(id))) : Optional.empty();
+        return Files.exists(file(id)) ? PemText.certificate(Files.readString(file(id))) : Optional.empty();
     }
 
     /**
@@ -122,7 +122,8 @@ public final class CertificateFolder {
         }
         Authority.Issued issued = authority.issue(member, id, hosts, now);
         PrivateFile.write(
-                file(id), Pem.of(issued.key()) + Pem.of(issued.certificate()) + Pem.of(authority.certificate()));
+                file(id),
+                PemText.of(issued.key()) + PemText.of(issued.certificate()) + PemText.of(authority.certificate()));
         return issued.certificate();
     }
 
@@ -134,7 +135,7 @@ public final class CertificateFolder {
                     files.filter(each -> each.toString().endsWith(".pem")).toList()) {
                 String name = String.valueOf(file.getFileName());
                 String id = name.substring(0, name.length() - ".pem".length());
-                Optional<X509Certificate> certificate = Pem.certificate(Files.readString(file));
+                Optional<X509Certificate> certificate = PemText.certificate(Files.readString(file));
                 if (certificate.isPresent()
                         && names(certificate.get(), URI_NAME).contains(member(id))) {
                     nodes.put(id, host(certificate.get()));

@@ -22,7 +22,7 @@ public final class Trust {
      * @throws IllegalStateException if it has no certificate
      */
     public static SSLContext in(Path file) throws IOException, GeneralSecurityException {
-        List<X509Certificate> all = Pem.certificates(AsciiFile.text(Files.readAllBytes(file)));
+        List<X509Certificate> all = PemText.certificates(AsciiFile.text(Files.readAllBytes(file)));
         List<X509Certificate> authorities =
                 all.stream().filter(each -> each.getBasicConstraints() >= 0).toList();
         if (all.isEmpty()) {

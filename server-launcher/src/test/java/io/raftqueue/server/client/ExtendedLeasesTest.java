@@ -38,7 +38,7 @@ class ExtendedLeasesTest {
                     + "{\"id\":\"2\",\"payload\":2,\"receipt\":\"new\"}]}";
             List<Received> running = Received.of(new NodeClient.Answer(200, body, Optional.empty()));
 
-            new Leases(client, "orders", Duration.ofSeconds(30), Duration.ZERO).extend(running);
+            new HeldLeases(client, "orders", Duration.ofSeconds(30), Duration.ZERO).extend(running);
 
             assertThat(asked)
                     .containsExactly("/queues/orders/deliveries/old/extend", "/queues/orders/deliveries/new/extend");

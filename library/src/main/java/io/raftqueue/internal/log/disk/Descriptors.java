@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Handles the limit on open files. It is for the whole process, and connections of other hosts count too. When it is
  * reached, opening a file waits until others are closed. Creating a file is refused, as on a full disk: see
- * {@link Refusals}.
+ * {@link DiskErrors}.
  */
 final class Descriptors {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -62,7 +62,7 @@ final class Descriptors {
                 || e instanceof FileAlreadyExistsException) {
             return false;
         }
-        return Refusals.reason(e).contains("too many open files") || areLacking();
+        return DiskErrors.reason(e).contains("too many open files") || areLacking();
     }
 
     private static boolean areLacking() {

@@ -143,7 +143,7 @@ final class DirectoryLock {
             channel.truncate(0);
             channel.write(ByteBuffer.wrap((owner + "\n").getBytes(StandardCharsets.UTF_8)), 0);
         } catch (IOException e) {
-            if (!(Refusals.ofWrite(e) instanceof DiskFullException)) { // on a full disk the lock has no text
+            if (!(DiskErrors.ofWrite(e) instanceof DiskFullException)) { // on a full disk the lock has no text
                 throw e;
             }
         }

@@ -32,7 +32,7 @@ public final class NioDirectory implements DiskDirectory {
 
     /** Opens the directory. Creates it and its parents if they are missing. */
     public static NioDirectory open(Path path) throws IOException {
-        Refusals.load();
+        DiskErrors.load();
         Path absolute = path.toAbsolutePath().normalize();
         if (!Files.isDirectory(absolute)) {
             Path existing = absolute;
@@ -66,13 +66,13 @@ public final class NioDirectory implements DiskDirectory {
         try {
             NioFile.create(file, posix);
         } catch (IOException e) {
-            throw Refusals.ofName(e);
+            throw DiskErrors.ofName(e);
         }
         try {
             return NioFile.openNew(file);
         } catch (IOException e) {
             Files.delete(file);
-            throw Refusals.ofName(e);
+            throw DiskErrors.ofName(e);
         }
     }
 
@@ -92,7 +92,7 @@ public final class NioDirectory implements DiskDirectory {
         } catch (AtomicMoveNotSupportedException e) {
             throw new IOException("the file system of " + path + " cannot rename atomically; use a local one", e);
         } catch (IOException e) {
-            throw Refusals.ofName(e);
+            throw DiskErrors.ofName(e);
         }
     }
 
@@ -138,7 +138,7 @@ public final class NioDirectory implements DiskDirectory {
         try {
             return lock.take(owner);
         } catch (IOException e) {
-            throw Refusals.ofName(e);
+            throw DiskErrors.ofName(e);
         }
     }
 

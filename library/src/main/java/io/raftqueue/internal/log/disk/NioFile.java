@@ -96,7 +96,7 @@ final class NioFile implements DiskFile {
         try {
             return writing().write(piece(source), position);
         } catch (IOException e) {
-            throw Refusals.ofWrite(e);
+            throw DiskErrors.ofWrite(e);
         } finally {
             source.limit(limit);
         }
@@ -146,7 +146,7 @@ final class NioFile implements DiskFile {
         try {
             writing().force(false);
         } catch (IOException e) {
-            throw Refusals.ofWrite(e);
+            throw DiskErrors.ofWrite(e);
         }
     }
 

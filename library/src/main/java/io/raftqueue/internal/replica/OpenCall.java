@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * A caller's request. The raft thread begins it, unless its deadline passes first: then it never begins, and its caller
  * can be told that it was surely not applied.
  */
-public class Call<T> extends AtomicReference<Call.Stage> {
+public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     public enum Stage {
         /** The raft thread has not seen it yet. */
         HANDED_IN,
@@ -26,7 +26,7 @@ public class Call<T> extends AtomicReference<Call.Stage> {
     }
 
     private static final long serialVersionUID = 1L;
-    private static final Logger LOG = LoggerFactory.getLogger(Call.class);
+    private static final Logger LOG = LoggerFactory.getLogger(OpenCall.class);
 
     public final transient CompletableFuture<T> caller;
     /** Receives the result, or null, when the caller has gone or was told that the outcome is unknown. */
@@ -41,7 +41,7 @@ public class Call<T> extends AtomicReference<Call.Stage> {
     public final long deadline;
 
     /** A call that takes little of the heap. */
-    public Call(
+    public OpenCall(
             CompletableFuture<T> caller,
             Consumer<@Nullable T> late,
             int size,
@@ -56,7 +56,7 @@ public class Call<T> extends AtomicReference<Call.Stage> {
      * @param heap what it takes of the heap while it waits; 0 if that is little
      * @param changes whether it may change anything once it has begun
      */
-    protected Call(
+    protected OpenCall(
             CompletableFuture<T> caller,
             Consumer<@Nullable T> late,
             int size,
@@ -122,8 +122,8 @@ public class Call<T> extends AtomicReference<Call.Stage> {
     }
 
     /** A call that changes nothing. */
-    public static <T> Call<T> read(CompletableFuture<T> caller, long deadline, long since) {
-        return new Call<>(caller, ignored -> {}, 0, false, deadline, since);
+    public static <T> OpenCall<T> read(CompletableFuture<T> caller, long deadline, long since) {
+        return new OpenCall<>(caller, ignored -> {}, 0, false, deadline, since);
     }
 
     String elapsed(long now) {

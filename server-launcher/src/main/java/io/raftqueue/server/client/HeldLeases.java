@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * Leases messages of one queue, keeps them for as long as they are worked on, and settles them. All of it can be repeated: at
  * worst a message comes again.
  */
-final class Leases {
+final class HeldLeases {
     /** How long others wait for what a command had when it was killed. */
     static final Duration USUAL = Duration.ofSeconds(30);
 
@@ -42,7 +42,7 @@ final class Leases {
      * @param lease after how long others get a message when this machine dies
      * @param patience for how long an ack is tried, while no node can take it
      */
-    Leases(ClusterClient client, String queue, Duration lease, Duration patience) {
+    HeldLeases(ClusterClient client, String queue, Duration lease, Duration patience) {
         this.client = client;
         this.patient = client.patient(patience);
         this.path = "/queues/" + ClusterClient.encoded(queue);

@@ -13,12 +13,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Sends with options for each message, or together with an ack. */
-public sealed interface SendCommand extends Command {
+public sealed interface SendingCommand extends Command {
     /**
      * Sends messages, all or none. One whose key was sent to this queue within its window is not sent again: it is the same
      * message, with the same id.
      */
-    record SendEach(String queue, List<Sending> sendings) implements SendCommand {
+    record SendEach(String queue, List<Sending> sendings) implements SendingCommand {
         public SendEach {
             sendings = sendings instanceof WithTimes ? sendings : List.copyOf(sendings);
             if (sendings.isEmpty()) {
@@ -112,7 +112,7 @@ public sealed interface SendCommand extends Command {
 
     /** Acknowledges a message and sends others, in one step: all together or not at all. */
     record AckAndSend(String queue, long queueUid, Delivery delivery, List<To> sends)
-            implements SendCommand, OfDeliveries {
+            implements SendingCommand, OfDeliveries {
         /** The most messages that can be sent with one ack. */
         public static final int MOST_SENDS = 100;
 

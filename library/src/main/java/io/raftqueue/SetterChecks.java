@@ -10,11 +10,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The checks of the builders' setters. Their errors say what was given, and what is allowed. */
-final class Settings {
+final class SetterChecks {
     private static final int MOST_MEMBERS = 7;
     private static final Duration LONGEST = Duration.ofDays(365);
 
-    private Settings() {}
+    private SetterChecks() {}
 
     /** Returns the new value, or throws if there is an old one. */
     static <V> V once(String setting, @Nullable V old, V value) {

@@ -5,7 +5,7 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /** The state of a message in its queue. */
-public enum MessageState {
+public enum StoredState {
     READY(0),
     /** A worker has it, and nobody else receives it before its lease ends. */
     LEASED(1),
@@ -19,11 +19,11 @@ public enum MessageState {
     EXPIRED(5);
 
     /** The states of dead letters. */
-    public static final Set<MessageState> DEAD = Collections.unmodifiableSet(EnumSet.of(FAILED, REJECTED, EXPIRED));
+    public static final Set<StoredState> DEAD = Collections.unmodifiableSet(EnumSet.of(FAILED, REJECTED, EXPIRED));
 
     private final int number;
 
-    MessageState(int number) {
+    StoredState(int number) {
         this.number = number;
     }
 
@@ -33,8 +33,8 @@ public enum MessageState {
     }
 
     /** The state with that number. */
-    static MessageState of(int number) {
-        for (MessageState state : values()) {
+    static StoredState of(int number) {
+        for (StoredState state : values()) {
             if (state.number == number) {
                 return state;
             }

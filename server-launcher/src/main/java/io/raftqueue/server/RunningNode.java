@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param startedAsVoter whether the node was a voter by its directory, before it could accept requests
  */
-record Server(RaftNode node, HttpAdapter http, @Nullable JmxPort jmx, boolean startedAsVoter) implements AutoCloseable {
+record RunningNode(
+        RaftNode node, HttpAdapter http, @Nullable JmxPort jmx, boolean startedAsVoter) implements AutoCloseable {
     /** @throws CommandFailure (exit code 1) with one line, for any failure */
-    static Server start(Settings settings, NodeListener listener) {
+    static RunningNode start(Settings settings, NodeListener listener) {
         // Checked before the node starts, so that a wrong command line does not start a new cluster.
         checkFree("-haddr", settings.http());
         if (settings.protection().access() != null) {
@@ -38,7 +39,7 @@ record Server(RaftNode node, HttpAdapter http, @Nullable JmxPort jmx, boolean st
         HttpAdapter http = null;
         try {
             http = startHttp(settings, node);
-            return new Server(node, http, startJmx(settings, node), startedAsVoter);
+            return new RunningNode(node, http, startJmx(settings, node), startedAsVoter);
         } catch (CommandFailure e) {
             if (http != null) {
                 http.close();

@@ -11,7 +11,7 @@ import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.SendCommand;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What other threads see of the queues while the state is replaced, as by an installed snapshot. */
-class StoredMessagesTest {
+class StateWatcherTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
 
     private final NodeStory story = new NodeStory(3);
@@ -29,7 +29,7 @@ class StoredMessagesTest {
     /** Looks at the queues whenever it is told anything: that is in the middle of it. */
     private final class Reader extends SilentEvents {
         @Nullable
-        StoredMessages stored;
+        StateWatcher stored;
 
         private void look() {
             for (String queue : QUEUES) {
@@ -57,7 +57,7 @@ class StoredMessagesTest {
             story.answered(story.submit(leader, new Command.Send(queue, body), 60));
         }
         Reader reader = new Reader();
-        StoredMessages stored = new StoredMessages(leader.core.log, reader);
+        StateWatcher stored = new StateWatcher(leader.core.log, reader);
         stored.reset(leader.core.state());
         depths.clear();
         reader.stored = stored;
@@ -68,7 +68,7 @@ class StoredMessagesTest {
     @Test
     void theQueueThatIsFullIsNamedAlsoIfAnAckSendsToIt() {
         List<String> full = new ArrayList<>();
-        var stored = new StoredMessages(story.leader().core.log, new SilentEvents() {
+        var stored = new StateWatcher(story.leader().core.log, new SilentEvents() {
             @Override
             public void queueFull(String queue) {
                 full.add(queue);
@@ -87,8 +87,8 @@ class StoredMessagesTest {
             var applied = (Outcome.Applied) state.apply(i, 0, batch, stored);
             if (applied.results().get(0) instanceof Result.Leased leased) {
                 var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
-                commands.add(new SendCommand.AckAndSend(
-                        "orders", leased.queueUid(), delivery, List.of(new SendCommand.To("mails", body))));
+                commands.add(new SendingCommand.AckAndSend(
+                        "orders", leased.queueUid(), delivery, List.of(new SendingCommand.To("mails", body))));
             }
         }
         assertThat(full).containsExactly("mails");

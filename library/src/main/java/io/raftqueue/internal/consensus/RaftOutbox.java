@@ -3,7 +3,7 @@ package io.raftqueue.internal.consensus;
 import org.jspecify.annotations.Nullable;
 
 /** Sends messages. It may lose, repeat and reorder them, but must not block or call {@link Consensus}. */
-public interface Outbox {
+public interface RaftOutbox {
     /**
      * Sends a message.
      *

@@ -16,10 +16,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * A handshake of a node with itself, in memory. It shows whether other members with the same trust would accept this
  * one, and it is the only way to learn which certificate an application's SSLContext has.
  */
-final class Rehearsal {
+final class TrialHandshake {
     private static final int ROUNDS = 50;
 
-    private Rehearsal() {}
+    private TrialHandshake() {}
 
     /** The certificates of the context, verified on both sides as members do it. */
     static List<X509Certificate> ofMembers(SSLContext context) throws SSLException {

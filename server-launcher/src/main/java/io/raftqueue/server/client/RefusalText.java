@@ -4,8 +4,8 @@ import io.raftqueue.internal.text.HostPort;
 import org.jspecify.annotations.Nullable;
 
 /** Says in one line why a node refused something, and what to do. */
-final class Refusals {
-    private Refusals() {}
+final class RefusalText {
+    private RefusalText() {}
 
     static CommandFailure of(HostPort server, String request, NodeClient.Answer answer) {
         String detail = answer.detail().replaceAll("\\s*\\R\\s*", " ");

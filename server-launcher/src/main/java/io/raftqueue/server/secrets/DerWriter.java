@@ -14,11 +14,11 @@ import java.time.format.DateTimeFormatter;
  * Writes the elements of DER (X.690) that a certificate has. Each method returns a whole element: its tag, its length and
  * its content. So a certificate reads in Java as it does in the RFC.
  */
-final class Der {
+final class DerWriter {
     private static final DateTimeFormatter UTC_TIME = DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'");
     private static final DateTimeFormatter GENERALIZED_TIME = DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'");
 
-    private Der() {}
+    private DerWriter() {}
 
     static byte[] sequence(byte[]... elements) {
         return value(0x30, elements);

@@ -12,7 +12,7 @@ import java.util.Locale;
  * Tells a full disk from a broken one. The JDK has no exception class for ENOSPC and EDQUOT, only the text of the C
  * library, in the language of the process.
  */
-final class Refusals {
+final class DiskErrors {
     /** A device of Linux that is always full. */
     private static final Path FULL = Path.of("/dev/full");
 
@@ -20,7 +20,7 @@ final class Refusals {
     /** How this process calls a full disk. Learned at the start, when there is a descriptor for it. */
     private static final String NO_ROOM_HERE = learn();
 
-    private Refusals() {}
+    private DiskErrors() {}
 
     /** Loads all classes that are needed here: when no file can be opened, none can be loaded. */
     static void load() {

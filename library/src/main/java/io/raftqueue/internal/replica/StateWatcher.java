@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  * Follows the changes of the state: tells the log where bodies are and which were removed, keeps the figures that any
  * thread may read, and reports new messages.
  */
-final class StoredMessages extends BodyPlaces {
+final class StateWatcher extends BodyPlaces {
     private final ReplicaEvents events;
     private final Map<String, QueueFigures> figures = new ConcurrentSkipListMap<>();
 
     private volatile long secret;
 
-    StoredMessages(SegmentedLog log, ReplicaEvents events) {
+    StateWatcher(SegmentedLog log, ReplicaEvents events) {
         super(log.messages());
         this.events = events;
     }

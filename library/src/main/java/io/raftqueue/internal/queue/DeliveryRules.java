@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * its lease has ended, until the message is leased again or becomes a dead letter. The same settlement may be repeated,
  * since its answer may have been lost.
  */
-final class Deliveries {
+final class DeliveryRules {
     /** The most expired messages that one entry removes from the heads of queues, to deliver those behind them. */
     private static final int MOST_HEADS = 10_000;
 
@@ -48,7 +48,7 @@ final class Deliveries {
      * @param node the member that proposed the batch
      * @param dead how many dead letters all queues have
      */
-    Deliveries(long index, long time, UUID node, LongSupplier uids, ChangeRuns runs, LongSupplier dead, int most) {
+    DeliveryRules(long index, long time, UUID node, LongSupplier uids, ChangeRuns runs, LongSupplier dead, int most) {
         this.index = index;
         this.time = time;
         this.node = node;
@@ -63,11 +63,11 @@ final class Deliveries {
         int before = ended;
         Tracked message = queue.tracked.nextDue(time);
         while (message != null && ended < most) {
-            boolean leased = message.state == MessageState.LEASED;
+            boolean leased = message.state == StoredState.LEASED;
             if (message.purged) {
                 purge(queue, message);
             } else if (leased && failedTooOften(queue, message)) {
-                setAside(queue, message, MessageState.FAILED);
+                setAside(queue, message, StoredState.FAILED);
             } else if (message.expires > 0 && message.expires <= time) {
                 expire(queue, message);
             } else {
@@ -110,7 +110,7 @@ final class Deliveries {
 
     Result lease(Queue queue, DeliveryCommand.Lease lease) {
         long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : lease.leaseMillis();
-        int max = Math.min(lease.max(), QueueFigures.MOST_LEASED - queue.tracked.count(MessageState.LEASED));
+        int max = Math.min(lease.max(), QueueFigures.MOST_LEASED - queue.tracked.count(StoredState.LEASED));
         if (!mayDeliver(queue) || max <= 0) {
             return none(queue.uid());
         }
@@ -122,9 +122,9 @@ final class Deliveries {
         for (Tracked message : run) {
             deliver(queue, message);
             if (known) {
-                queue.tracked.change(message, MessageState.LEASED, time + millis);
+                queue.tracked.change(message, StoredState.LEASED, time + millis);
             } else {
-                message.state = MessageState.LEASED;
+                message.state = StoredState.LEASED;
                 message.until = time + millis;
                 queue.tracked.add(message);
             }
@@ -212,18 +212,18 @@ final class Deliveries {
             queue.bodies.error(message, nack.error(), slot, uids, runs);
         }
         if (nack.ending() == Ending.REJECT) {
-            setAside(queue, message, MessageState.REJECTED);
+            setAside(queue, message, StoredState.REJECTED);
         } else if (nack.ending() == Ending.RELEASE) {
             message.deliveries--;
             ready(queue, message);
         } else if (failedTooOften(queue, message)) {
-            setAside(queue, message, MessageState.FAILED);
+            setAside(queue, message, StoredState.FAILED);
         } else {
             long delay = nack.delayMillis() < 0 ? retryDelay(queue, message) : nack.delayMillis();
             if (delay == 0) {
                 ready(queue, message);
             } else {
-                queue.tracked.change(message, MessageState.DELAYED, time + delay);
+                queue.tracked.change(message, StoredState.DELAYED, time + delay);
             }
         }
     }
@@ -247,13 +247,13 @@ final class Deliveries {
         long millis = extend.leaseMillis() < 0 ? queue.setting(Setting.LEASE) : extend.leaseMillis();
         return settle(extend.deliveries(), delivery -> {
             Tracked message = find(queue, delivery);
-            boolean held = message != null && message.state == MessageState.LEASED;
+            boolean held = message != null && message.state == StoredState.LEASED;
             if (message == null || !(held || (queue.tracked.isAvailable(message) && !message.hasExpired(time)))) {
                 // Its lease has ended, and since then it expired, or another one of its group was leased.
                 return false;
             }
             long until = held ? message.until : 0;
-            queue.tracked.change(message, MessageState.LEASED, Math.max(until, time + millis));
+            queue.tracked.change(message, StoredState.LEASED, Math.max(until, time + millis));
             return true;
         });
     }
@@ -285,7 +285,7 @@ final class Deliveries {
         if (delete.onlyDead() && (message == null || !message.state.isDead())) {
             return new Result.Deleted(false);
         }
-        if (message != null && message.state == MessageState.LEASED) {
+        if (message != null && message.state == StoredState.LEASED) {
             return new Result.Refused(Result.Refusal.LEASED);
         }
         if (message != null) {
@@ -306,7 +306,7 @@ final class Deliveries {
     /** @param id the id of one dead letter, or 0 for the first ones */
     private static List<Tracked> dead(Queue queue, long id, int max) {
         List<Tracked> dead = new ArrayList<>();
-        for (Tracked message : queue.tracked.from(id, MessageState.DEAD)) {
+        for (Tracked message : queue.tracked.from(id, StoredState.DEAD)) {
             if (dead.size() == max || (id > 0 && message.id != id)) {
                 break;
             }
@@ -337,8 +337,8 @@ final class Deliveries {
         return message != null
                 && message.entry == delivery.entry()
                 && (ending == Ending.REJECT
-                        ? message.state == MessageState.REJECTED
-                        : message.state == MessageState.READY || message.state == MessageState.DELAYED);
+                        ? message.state == StoredState.REJECTED
+                        : message.state == StoredState.READY || message.state == StoredState.DELAYED);
     }
 
     private static boolean failedTooOften(Queue queue, Tracked message) {
@@ -346,7 +346,7 @@ final class Deliveries {
         return most > 0 && message.deliveries >= most;
     }
 
-    private static void setAside(Queue queue, Tracked message, MessageState why) {
+    private static void setAside(Queue queue, Tracked message, StoredState why) {
         message.fenced = true;
         queue.counters.setAside++;
         queue.tracked.change(message, why, 0);
@@ -354,7 +354,7 @@ final class Deliveries {
 
     private void expire(Queue queue, Tracked message) {
         if (queue.setting(Setting.KEEP_EXPIRED) == 1) {
-            setAside(queue, message, MessageState.EXPIRED);
+            setAside(queue, message, StoredState.EXPIRED);
         } else {
             queue.counters.expired++;
             queue.remove(message, false, runs);
@@ -362,7 +362,7 @@ final class Deliveries {
     }
 
     private void ready(Queue queue, Tracked message) {
-        queue.tracked.change(message, MessageState.READY, 0);
+        queue.tracked.change(message, StoredState.READY, 0);
     }
 
     private void purge(Queue queue, Tracked message) {

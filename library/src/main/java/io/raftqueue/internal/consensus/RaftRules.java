@@ -4,7 +4,7 @@ package io.raftqueue.internal.consensus;
  * Rules of Raft that tests can switch off one by one, to check that the simulation notices it. Outside of tests, all of
  * them hold.
  */
-class Rules {
+class RaftRules {
     /** A follower truncates its log at the first entry whose term differs (paper, figure 2, AppendEntries 3). */
     boolean comparesEveryTerm() {
         return true;

@@ -23,7 +23,7 @@ import org.xnio.conduits.StreamSourceConduit;
  *
  * <p>Undertow's own receiver is not used, because it allocates the announced length before it checks the limit.
  */
-final class BodyReader implements ChannelListener<StreamSourceChannel> {
+final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private static final byte[] NOTHING = {};
     // Then other connections of the same thread have their turn.
     private static final int READS_IN_A_ROW = 2;
@@ -58,7 +58,7 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
 
     private boolean done;
 
-    BodyReader(HttpServerExchange exchange, int limit, BodyMemory memory, Pace pace, Outcome outcome) {
+    RequestBody(HttpServerExchange exchange, int limit, BodyMemory memory, Pace pace, Outcome outcome) {
         this.exchange = exchange;
         this.limit = limit;
         this.most = limit;
@@ -83,7 +83,7 @@ final class BodyReader implements ChannelListener<StreamSourceChannel> {
             HttpContinue.sendContinueResponse(exchange, new IoCallback() {
                 @Override
                 public void onComplete(HttpServerExchange exchange, Sender sender) {
-                    exchange.getIoThread().execute(BodyReader.this::read);
+                    exchange.getIoThread().execute(RequestBody.this::read);
                 }
 
                 @Override

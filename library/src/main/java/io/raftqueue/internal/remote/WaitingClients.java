@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * Clients that wait for messages, in the order in which they came. A message wakes one of them, not all: else a thousand
  * would ask for it. Whoever was woken has a short time to receive something, and then the next one is woken for what is left.
  */
-final class Arrivals {
+final class WaitingClients {
     private static final long TURN_MILLIS = 10;
 
     /** One client. */
@@ -43,7 +43,7 @@ final class Arrivals {
     private final ScheduledExecutorService timer;
     private final Map<String, Line> lines = new ConcurrentHashMap<>();
 
-    Arrivals(Replica replica, ScheduledExecutorService timer) {
+    WaitingClients(Replica replica, ScheduledExecutorService timer) {
         this.replica = replica;
         this.timer = timer;
         replica.onArrival(this::wake);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the payload type
  */
-final class Arrivals<T> {
+final class UnbegunMessages<T> {
     private static final long FOREVER = Long.MAX_VALUE;
 
     private final HandlingWorker<T> worker;
@@ -22,7 +22,7 @@ final class Arrivals<T> {
     private final Work<T> work;
     private final Deque<HandlerRun<T>> runs = new ArrayDeque<>();
 
-    Arrivals(HandlingWorker<T> worker, ReplicatedQueue<T> queue, Work<T> work) {
+    UnbegunMessages(HandlingWorker<T> worker, ReplicatedQueue<T> queue, Work<T> work) {
         this.worker = worker;
         this.queue = queue;
         this.work = work;

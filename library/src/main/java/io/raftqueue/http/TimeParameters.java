@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.TreeSet;
 
 /** The parameters {@code timeout} and {@code wait}, which most requests have. */
-final class Deadlines {
+final class TimeParameters {
     private static final Duration USUAL = Duration.ofSeconds(10);
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
 
-    private Deadlines() {}
+    private TimeParameters() {}
 
     /**
      * {@code ?timeout=}: how long the cluster may take; 10 s unless given. Sets the deadline of the answer, too.

@@ -8,15 +8,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The rules of sends, also of those that are stored only once: with a key, or with an ack. */
-final class Sends {
+final class SendRules {
     private final Queues queues;
     final Keys keys;
 
-    Sends(Queues queues) {
+    SendRules(Queues queues) {
         this(queues, new Keys(queues));
     }
 
-    Sends(Queues queues, Keys keys) {
+    SendRules(Queues queues, Keys keys) {
         this.queues = queues;
         this.keys = keys;
     }
@@ -38,14 +38,14 @@ final class Sends {
     }
 
     /** Sends those whose key is not known, all or none. */
-    Result sendEach(Queue queue, SendCommand.SendEach command, BatchContext batch) {
+    Result sendEach(Queue queue, SendingCommand.SendEach command, BatchContext batch) {
         long time = batch.time;
         long bytes = 0;
         int fresh = 0;
         int expiresFirst = -1;
         Map<String, Long> newKeys = new TreeMap<>(); // with the hashes of their contents, which cost time
         for (int i = 0; i < command.bodies(); i++) {
-            SendCommand.Sending each = command.sendings().get(i);
+            SendingCommand.Sending each = command.sendings().get(i);
             MessageBody message = each.message();
             Keys.Sent before = known(queue, message, time);
             boolean keyed = message.key() != null && queue.setting(Setting.DEDUPLICATION_WINDOW) > 0;
@@ -79,11 +79,11 @@ final class Sends {
         return new Result.SentEach(ids);
     }
 
-    private Result refused(Refusal why, int at, SendCommand.SendEach command) {
+    private Result refused(Refusal why, int at, SendingCommand.SendEach command) {
         return new Result.Refused(why, queues.rules().namesRefused() && command.bodies() > 1 ? at : -1);
     }
 
-    private boolean expiresFirst(QueueFigures.Settings settings, SendCommand.Sending each) {
+    private boolean expiresFirst(QueueFigures.Settings settings, SendingCommand.Sending each) {
         boolean grouped = each.message().group() != null;
         return queues.rules().checksTimes()
                 && settings.expiresFirst(grouped, each.delayMillis(), each.timeToLiveMillis());
@@ -96,7 +96,7 @@ final class Sends {
 
     /** Sends a message unless its key was sent before, even in the same command. Returns the message's id. */
     private long send(
-            Queue queue, SendCommand.Sending sending, Map<String, Long> newKeys, int slot, BatchContext batch) {
+            Queue queue, SendingCommand.Sending sending, Map<String, Long> newKeys, int slot, BatchContext batch) {
         long time = batch.time;
         MessageBody message = sending.message();
         Keys.Sent before = known(queue, message, time);
@@ -115,12 +115,12 @@ final class Sends {
     }
 
     /** Acknowledges a delivery and sends, all or nothing. If the command is repeated, only the first one counts. */
-    Result ackAndSend(Queue queue, SendCommand.AckAndSend command, BatchContext batch) {
+    Result ackAndSend(Queue queue, SendingCommand.AckAndSend command, BatchContext batch) {
         Result before = repeated(command);
         if (before != null) {
             return before;
         }
-        Tracked done = Deliveries.find(queue, command.delivery());
+        Tracked done = DeliveryRules.find(queue, command.delivery());
         if (done == null) {
             return new Result.Settled(List.of(0));
         }
@@ -138,13 +138,13 @@ final class Sends {
         return new Result.SentEach(ids);
     }
 
-    private long mark(SendCommand.AckAndSend command) {
+    private long mark(SendingCommand.AckAndSend command) {
         return command.mark(queues.rules().marksTraces());
     }
 
     /** The result of the same ack before, even if its queue was deleted since; null if this is the first. */
     @Nullable
-    Result repeated(SendCommand.AckAndSend command) {
+    Result repeated(SendingCommand.AckAndSend command) {
         SettledDeliveries.Sent before = queues.settled.sent(command.queueUid(), command.delivery());
         if (before == null) {
             return null;
@@ -154,7 +154,7 @@ final class Sends {
                 : new Result.Refused(Refusal.KEY_REUSED);
     }
 
-    private long send(SendCommand.To to, int slot, long time, ChangeRuns runs) {
+    private long send(SendingCommand.To to, int slot, long time, ChangeRuns runs) {
         Queue target = queues.find(to.queue());
         if (target == null) {
             target = queues.create(to.queue());
@@ -170,9 +170,9 @@ final class Sends {
     }
 
     /** Why these messages cannot all be sent, or null. The acknowledged message makes room for them. */
-    private @Nullable Refusal refusal(Queue queue, Tracked done, SendCommand.AckAndSend command) {
+    private @Nullable Refusal refusal(Queue queue, Tracked done, SendingCommand.AckAndSend command) {
         TreeMap<String, List<MessageBody>> byQueue = new TreeMap<>();
-        for (SendCommand.To to : command.sends()) {
+        for (SendingCommand.To to : command.sends()) {
             Queue target = queues.find(to.queue());
             if (expiresFirst(target == null ? QueueFigures.Settings.INITIAL : target.settings(), to.sending())) {
                 return Refusal.EXPIRES_FIRST;
