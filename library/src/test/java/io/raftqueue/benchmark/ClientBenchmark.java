@@ -8,11 +8,8 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -41,25 +38,8 @@ final class ClientBenchmark {
 
     @Test
     void aClientBesideAMember() throws Exception {
-        List<Integer> ports = FreePorts.of(3);
-        String[] members = new String[3];
-        Arrays.setAll(members, i -> "node" + i + "=localhost:" + ports.get(i));
-        List<RaftNode> nodes = new ArrayList<>();
-        try {
-            for (int i = 0; i < 3; i++) {
-                nodes.add(RaftNode.builder()
-                        .id("node" + i)
-                        .members(members)
-                        .directory(directory.resolve("node" + i))
-                        .start());
-            }
-            for (RaftNode node : nodes) {
-                node.awaitReady(Duration.ofSeconds(30));
-            }
-            RaftNode leader = nodes.stream()
-                    .filter(node -> node.id().equals(node.status().leaderId()))
-                    .findFirst()
-                    .orElseThrow();
+        try (var nodes = new ThreeNodes(directory)) {
+            RaftNode leader = nodes.leader();
             try (var http = HttpAdapter.builder(leader).address("localhost:0").start();
                     var client = RaftQueueClient.builder().to(http.address()).open()) {
                 Map<String, RaftQueue<byte[]>> ways = Map.of(
@@ -73,8 +53,6 @@ final class ClientBenchmark {
                     round(ways);
                 }
             }
-        } finally {
-            nodes.forEach(RaftNode::close);
         }
         print();
     }

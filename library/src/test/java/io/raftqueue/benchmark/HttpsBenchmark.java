@@ -2,11 +2,7 @@ package io.raftqueue.benchmark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.RaftNode;
-import io.raftqueue.RaftNodeBuilder;
-import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -15,9 +11,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyStore;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -51,10 +45,16 @@ final class HttpsBenchmark {
     @Test
     void sendsWithHttpsAgainstSendsWithHttp() throws Exception {
         var authority = new TestAuthority("benchmark");
-        try (var plain = new Cluster(directory.resolve("plain"), null);
-                var secure = new Cluster(directory.resolve("secure"), authority)) {
-            try (var plainClients = new HttpClients(plain.http, null);
-                    var secureClients = new HttpClients(secure.http, authority)) {
+        try (var plain = new ThreeNodes(directory.resolve("plain"));
+                var secure = new ThreeNodes(directory.resolve("secure"), authority);
+                var http = HttpAdapter.builder(plain.leader())
+                        .address("localhost:0")
+                        .start();
+                var https = HttpAdapter.builder(secure.leader())
+                        .address("localhost:0")
+                        .start()) {
+            try (var plainClients = new HttpClients(http, null);
+                    var secureClients = new HttpClients(https, authority)) {
                 compare("64 connections", plainClients::send, secureClients::send);
             }
         }
@@ -74,44 +74,6 @@ final class HttpsBenchmark {
         double median = ratios.stream().sorted().toList().get(ratios.size() / 2);
         System.out.printf(Locale.ROOT, "%s: median ratio %.2f%n", what, median);
         assertThat(median).isPositive();
-    }
-
-    private static final class Cluster implements AutoCloseable {
-        private final List<RaftNode> nodes = new ArrayList<>();
-        private final HttpAdapter http;
-
-        /** @param authority null for a cluster without TLS */
-        Cluster(Path directory, TestAuthority authority) throws InterruptedException {
-            List<Integer> ports = FreePorts.of(3);
-            String[] members = new String[3];
-            Arrays.setAll(members, i -> "node" + i + "=localhost:" + ports.get(i));
-            for (int i = 0; i < 3; i++) {
-                String id = "node" + i;
-                RaftNodeBuilder node =
-                        RaftNode.builder().id(id).members(members).directory(directory.resolve(id));
-                if (authority != null) {
-                    node.tls(Tls.pem(authority.member(id).writeTo(directory.resolveSibling(id + ".pem"))));
-                }
-                nodes.add(node.start());
-            }
-            for (RaftNode node : nodes) {
-                node.awaitReady(Duration.ofSeconds(30));
-            }
-            http = HttpAdapter.builder(leader()).address("localhost:0").start();
-        }
-
-        private RaftNode leader() {
-            return nodes.stream()
-                    .filter(node -> node.id().equals(node.status().leaderId()))
-                    .findFirst()
-                    .orElseThrow();
-        }
-
-        @Override
-        public void close() {
-            http.close();
-            nodes.forEach(RaftNode::close);
-        }
     }
 
     /** Connections that each send one message after the other. */

@@ -7,12 +7,10 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,31 +61,12 @@ final class LeaseBenchmark {
 
     @Test
     void leasesOnTheLeader() throws Exception {
-        List<Integer> ports = FreePorts.of(3);
-        String[] members = new String[3];
-        Arrays.setAll(members, i -> "node" + i + "=localhost:" + ports.get(i));
-        List<RaftNode> nodes = new ArrayList<>();
-        try {
-            for (int i = 0; i < 3; i++) {
-                nodes.add(RaftNode.builder()
-                        .id("node" + i)
-                        .members(members)
-                        .directory(directory.resolve("node" + i))
-                        .start());
-            }
-            for (RaftNode node : nodes) {
-                node.awaitReady(Duration.ofSeconds(30));
-            }
-            RaftNode leader = nodes.stream()
-                    .filter(node -> node.id().equals(node.status().leaderId()))
-                    .findFirst()
-                    .orElseThrow();
+        try (var nodes = new ThreeNodes(directory)) {
+            RaftNode leader = nodes.leader();
             rounds(leader, WARM_UP_NANOS);
             all.clear();
             rounds(leader, NANOS);
             print();
-        } finally {
-            nodes.forEach(RaftNode::close);
         }
     }
 

@@ -3,13 +3,8 @@ package io.raftqueue.benchmark;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,25 +24,8 @@ final class TakeBenchmark {
 
     @Test
     void takesOnTheLeader() throws Exception {
-        List<Integer> ports = FreePorts.of(3);
-        String[] members = new String[3];
-        Arrays.setAll(members, i -> "node" + i + "=localhost:" + ports.get(i));
-        List<RaftNode> nodes = new ArrayList<>();
-        try {
-            for (int i = 0; i < 3; i++) {
-                nodes.add(RaftNode.builder()
-                        .id("node" + i)
-                        .members(members)
-                        .directory(directory.resolve("node" + i))
-                        .start());
-            }
-            for (RaftNode node : nodes) {
-                node.awaitReady(Duration.ofSeconds(30));
-            }
-            RaftNode leader = nodes.stream()
-                    .filter(node -> node.id().equals(node.status().leaderId()))
-                    .findFirst()
-                    .orElseThrow();
+        try (var nodes = new ThreeNodes(directory)) {
+            RaftNode leader = nodes.leader();
             RaftQueue<byte[]> queue = leader.queue("default", PayloadCodec.bytes());
             for (int window : new int[] {1, 64, 256}) {
                 int count = window == 1 ? 1_000 : 30_000;
@@ -61,8 +39,6 @@ final class TakeBenchmark {
                     }
                 }
             }
-        } finally {
-            nodes.forEach(RaftNode::close);
         }
     }
 }

@@ -1,19 +1,12 @@
 package io.raftqueue.benchmark;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.raftqueue.RaftNode;
-import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Tag;
@@ -26,17 +19,15 @@ final class TlsBenchmark {
     private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
     private static final int WINDOW = 64;
 
-    private final TestAuthority shop = new TestAuthority("shop");
-    private final List<RaftNode> nodes = new ArrayList<>();
-
     @TempDir
     Path directory;
 
     @Test
     void sendsWithTlsAgainstSendsWithout() throws Exception {
-        try {
-            RaftQueue<byte[]> plain = leader("plain", false);
-            RaftQueue<byte[]> secure = leader("secure", true);
+        try (var plainNodes = new ThreeNodes(directory.resolve("plain"));
+                var secureNodes = new ThreeNodes(directory.resolve("secure"), new TestAuthority("shop"))) {
+            RaftQueue<byte[]> plain = plainNodes.leader().queue("default", PayloadCodec.bytes());
+            RaftQueue<byte[]> secure = secureNodes.leader().queue("default", PayloadCodec.bytes());
             for (int[] sizeAndCount : new int[][] {{100, 60_000}, {10_000, 10_000}}) {
                 byte[] payload = new byte[sizeAndCount[0]];
                 List<Double> rates = new ArrayList<>();
@@ -59,8 +50,6 @@ final class TlsBenchmark {
                         median(rates),
                         median(costs));
             }
-        } finally {
-            nodes.forEach(RaftNode::close);
         }
     }
 
@@ -71,30 +60,5 @@ final class TlsBenchmark {
     /** Other work on the machine changes the rates, but hardly this. */
     private static long cpuNanos() {
         return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
-    }
-
-    private RaftQueue<byte[]> leader(String cluster, boolean tls) throws Exception {
-        List<Integer> ports = FreePorts.of(3);
-        String[] members = new String[3];
-        Arrays.setAll(members, i -> cluster + i + "=localhost:" + ports.get(i));
-        Path at = Files.createDirectory(directory.resolve(cluster));
-        List<RaftNode> own = new ArrayList<>();
-        for (int i = 0; i < members.length; i++) {
-            String id = cluster + i;
-            RaftNodeBuilder builder = RaftNode.builder().id(id).members(members).directory(at.resolve(id));
-            if (tls) {
-                builder.tls(Tls.pem(shop.member(id).writeTo(at.resolve(id + ".pem"))));
-            }
-            own.add(builder.start());
-        }
-        nodes.addAll(own);
-        for (RaftNode node : own) {
-            node.awaitReady(Duration.ofSeconds(30));
-        }
-        return own.stream()
-                .filter(node -> node.id().equals(node.status().leaderId()))
-                .findFirst()
-                .orElseThrow()
-                .queue("default", PayloadCodec.bytes());
     }
 }

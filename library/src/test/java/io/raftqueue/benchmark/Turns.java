@@ -28,11 +28,16 @@ public final class Turns {
 
     private Turns() {}
 
-    /** Runs rounds to warm up, then those that count, and prints their medians. */
-    public static void beside(String other, Round round) throws Exception {
+    /** Runs rounds that do not count. */
+    public static void warmUp(Round round) throws Exception {
         for (long began = System.nanoTime(); System.nanoTime() - began < WARM_UP_NANOS; ) {
             round.run(new Turns());
         }
+    }
+
+    /** Runs one round that does not count, then those that do, and prints their medians. */
+    public static void beside(String other, Round round) throws Exception {
+        round.run(new Turns());
         var turns = new Turns();
         for (int i = 0; i < ROUNDS; i++) {
             round.run(turns);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("benchmark")
 final class BesideRabbitIT {
     private static final byte[] PAYLOAD = new byte[100];
-    private static final int COUNT = 50_000;
+    private static final int COUNT = 20_000;
     private static final int HANDLERS = 64;
 
     @TempDir
@@ -45,6 +45,13 @@ final class BesideRabbitIT {
                         .to(cluster.leader().toString())
                         .open()) {
             RaftQueue<byte[]> queue = client.queue("benchmark", PayloadCodec.bytes());
+            // A JVM needs many more messages to get warm, and would spend its time to warm up in the turns of the
+            // other.
+            Turns.warmUp(turns -> {
+                sends(64, () -> queue.sendAsync(PAYLOAD));
+                sends(256, () -> queue.sendAsync(PAYLOAD));
+                works(handler -> queue.subscribe(HANDLERS, delivery -> handler.run()));
+            });
             Turns.beside("RabbitMQ " + rabbit.version(), turns -> {
                 for (int window : new int[] {64, 256}) {
                     turns.note(

@@ -27,6 +27,7 @@ final class HttpRatesIT {
     void sendsBesideRequestsThatDoNothing() throws Exception {
         try (var cluster = start()) {
             HostPort leader = cluster.leader();
+            Turns.warmUp(turns -> rate(leader, SEND, 5));
             Turns.beside("GET /livez", turns -> turns.note("sends", rate(leader, SEND, 5), rate(leader, LIVE, 5)));
         }
     }
@@ -35,7 +36,7 @@ final class HttpRatesIT {
     void newNodesBesideWarmOnes() throws Exception {
         try (var warm = start()) {
             HostPort leader = warm.leader();
-            rate(leader, SEND, 60);
+            Turns.warmUp(turns -> rate(leader, SEND, 5));
             Turns.beside("warm", turns -> {
                 double first;
                 try (var cold = start()) {
