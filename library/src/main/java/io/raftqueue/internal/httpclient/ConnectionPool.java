@@ -4,6 +4,7 @@ import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.Deque;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -131,7 +132,7 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     private void closeIdle() {
-        for (Idle each : idle) {
+        for (Idle each : List.copyOf(idle)) {
             if (System.nanoTime() - each.since() > IDLE_NANOS && idle.remove(each)) {
                 discard(each.connection());
             }

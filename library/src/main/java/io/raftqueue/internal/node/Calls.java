@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.ClosedException;
+import io.raftqueue.internal.text.Causes;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -58,7 +59,7 @@ final class Calls {
         if (ofFuture instanceof CancellationException) {
             return new ClosedException("the call was cancelled", ofFuture);
         }
-        Throwable cause = unwrapped(ofFuture.getCause() == null ? ofFuture : ofFuture.getCause());
+        Throwable cause = Causes.unwrapped(ofFuture.getCause() == null ? ofFuture : ofFuture.getCause());
         if (!(cause instanceof RuntimeException unchecked)) {
             return new IllegalStateException(cause);
         }
@@ -105,7 +106,7 @@ final class Calls {
                 inner,
                 (value, failure) -> executor.execute(() -> {
                     if (failure != null) {
-                        outer.completeExceptionally(unwrapped(failure));
+                        outer.completeExceptionally(Causes.unwrapped(failure));
                         return;
                     }
                     R made;
@@ -118,9 +119,5 @@ final class Calls {
                     outer.complete(made);
                 }));
         return outer;
-    }
-
-    static Throwable unwrapped(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 }

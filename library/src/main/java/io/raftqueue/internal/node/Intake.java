@@ -5,6 +5,7 @@ import io.raftqueue.NodeFailedException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.text.Causes;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -104,11 +105,11 @@ final class Intake<T> {
                 begun = arrived.add(deliveries);
                 worker.arrived(begun);
             } else if (failure != null && !worker.isClosed() && !asking.recalled) {
-                failed(Calls.unwrapped(failure));
+                failed(Causes.unwrapped(failure));
             }
             worker.notifyAll();
         }
-        if (failure != null && Calls.unwrapped(failure) instanceof NodeFailedException failed) {
+        if (failure != null && Causes.unwrapped(failure) instanceof NodeFailedException failed) {
             worker.nodeFailed(failed);
         }
         if (worker.isClosed()) {

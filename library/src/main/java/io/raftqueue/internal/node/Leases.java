@@ -19,6 +19,7 @@ import io.raftqueue.internal.queue.DeliveryCommand.Ending;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.text.Causes;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,7 +112,7 @@ final class Leases<T> {
             return answer;
         }
         // The disk may have no room for the error's text, while the failure itself still counts.
-        return answer.exceptionallyCompose(failure -> Calls.unwrapped(failure) instanceof StorageFullException
+        return answer.exceptionallyCompose(failure -> Causes.unwrapped(failure) instanceof StorageFullException
                 ? queue.submit(command(queueUid, deliveries, new Settlement(how.kind(), how.time(), null)))
                 : CompletableFuture.failedFuture(failure));
     }

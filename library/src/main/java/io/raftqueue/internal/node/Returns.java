@@ -10,6 +10,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.text.Causes;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -87,14 +88,14 @@ final class Returns {
                     }
                 }));
         return () -> Calls.whenDone(result, (answer, failure) -> {
-            if ((failure != null && Calls.unwrapped(failure) instanceof OutcomeUnknownException)
+            if ((failure != null && Causes.unwrapped(failure) instanceof OutcomeUnknownException)
                     || !known.compareAndSet(false, true)) {
                 return; // the late callback gets the outcome, or has it already
             }
             if (failure == null) {
                 answered(messages, done, answer);
             } else {
-                failed(messages, done, Calls.unwrapped(failure));
+                failed(messages, done, Causes.unwrapped(failure));
             }
         });
     }

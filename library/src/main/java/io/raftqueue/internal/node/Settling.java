@@ -4,6 +4,7 @@ import io.raftqueue.ClosedException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Settlement;
+import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,7 +75,7 @@ final class Settling<T> {
             CompletableFuture<List<LeasedMessage<T>>> attempt,
             Settlement how) {
         Calls.whenDone(attempt, (stale, failure) -> {
-            Throwable cause = failure == null ? null : Calls.unwrapped(failure);
+            Throwable cause = failure == null ? null : Causes.unwrapped(failure);
             boolean again = cause instanceof RaftQueueException e
                     ? e.retry() != RaftQueueException.Retry.USELESS && !isForGood(cause)
                     : cause instanceof VirtualMachineError; // such as a moment without memory

@@ -4,6 +4,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.text.Causes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -125,7 +126,7 @@ final class UnreadCommands {
             if (failure == null) {
                 each.answer.complete(result);
             } else {
-                each.answer.completeExceptionally(Calls.unwrapped(failure));
+                each.answer.completeExceptionally(Causes.unwrapped(failure));
             }
         });
     }

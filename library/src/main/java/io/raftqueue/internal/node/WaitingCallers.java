@@ -7,6 +7,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.node.Fetches.Fetch;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -223,7 +224,7 @@ final class WaitingCallers {
             if (failure == null) {
                 answered(fetch, result);
             } else {
-                failed(fetch, Calls.unwrapped(failure));
+                failed(fetch, Causes.unwrapped(failure));
             }
         }));
     }
@@ -247,7 +248,7 @@ final class WaitingCallers {
                     fail(caller, outOfTime(caller), outside);
                 }
             } else if (failure != null) {
-                fail(caller, Calls.unwrapped(failure), outside);
+                fail(caller, Causes.unwrapped(failure), outside);
             } else if (empty) {
                 none(caller, outside);
             } else if (caller.inLine) {

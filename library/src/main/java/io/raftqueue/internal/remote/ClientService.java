@@ -18,6 +18,7 @@ import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.remote.ClientAnswer.Body;
 import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -29,7 +30,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -95,33 +95,38 @@ public final class ClientService {
         }
         CompletableFuture<ClientAnswer> answer;
         try {
-            answer = request instanceof ClientRequest.Look look
-                    ? look(look.queues(), rights)
-                    : request instanceof ClientRequest.LookAtAll
-                            ? lookAtAll(rights)
-                            : request instanceof ClientRequest.Browse browse
-                                    ? browse(browse, rights)
-                                    : request instanceof ClientRequest.Read read
-                                            ? read(read, rights)
-                                            : await((ClientRequest.Await) request, rights);
+            answer = unchanging(request, rights);
         } catch (RuntimeException refused) {
             answer = CompletableFuture.failedFuture(refused);
         }
         return cancelling(
                 answer,
                 answer.exceptionally(failure -> answer(
-                                List.of(), List.of(), Map.of(0, ClientFailure.of(unwrapped(failure))), List.of(), null))
+                                List.of(),
+                                List.of(),
+                                Map.of(0, ClientFailure.of(Causes.unwrapped(failure))),
+                                List.of(),
+                                null))
                         .thenApply(ClientAnswer::encoded));
+    }
+
+    private CompletableFuture<ClientAnswer> unchanging(ClientRequest request, Rights rights) {
+        if (request instanceof ClientRequest.Look look) {
+            return look(look.queues(), rights);
+        } else if (request instanceof ClientRequest.LookAtAll) {
+            return lookAtAll(rights);
+        } else if (request instanceof ClientRequest.Browse browse) {
+            return browse(browse, rights);
+        } else if (request instanceof ClientRequest.Read read) {
+            return read(read, rights);
+        }
+        return await((ClientRequest.Await) request, rights);
     }
 
     /** Who cancels {@code last} cancels what it comes from. */
     private static <V> CompletableFuture<V> cancelling(CompletableFuture<?> first, CompletableFuture<V> last) {
         var unused = last.whenComplete((value, failure) -> first.cancel(false));
         return last;
-    }
-
-    private static Throwable unwrapped(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
     private static void check(Rights rights, ClientRole role, String queue) {
@@ -355,7 +360,7 @@ public final class ClientService {
             Throwable failure = outcomes.failures[i];
             results.add(outcomes.results[i]);
             if (failure != null) {
-                failures.put(i, ClientFailure.of(unwrapped(failure)));
+                failures.put(i, ClientFailure.of(Causes.unwrapped(failure)));
             } else {
                 queues.add(command.queue());
                 receives |= outcomes.results[i] instanceof Result.Leased;

@@ -1,8 +1,15 @@
 package io.raftqueue.internal.text;
 
-/** What went wrong, for a line that people read. */
+import java.util.concurrent.CompletionException;
+
+/** What went wrong, without what was wrapped around it on its way. */
 public final class Causes {
     private Causes() {}
+
+    /** What a stage of a future failed with. */
+    public static Throwable unwrapped(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
 
     /** The message of the innermost cause, on one line. */
     public static String oneLine(Throwable failure) {
