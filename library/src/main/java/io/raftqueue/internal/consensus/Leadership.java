@@ -103,10 +103,14 @@ final class Leadership {
         }
         server.reads.handToLeadership(reads);
         reads.flush();
+        // Who hands over writes no next entry, and may be gone before its successor has a majority.
+        long urgent = handsOver()
+                ? Long.MAX_VALUE
+                : Math.max(awaited, Math.max(noOpIndex, server.configurations.newestIndex()));
         for (Iterator<FollowerProgress> i = followers.values().iterator(); i.hasNext(); ) {
             FollowerProgress f = i.next();
             replication.send(f);
-            sendCommit(f, Math.max(awaited, Math.max(noOpIndex, server.configurations.newestIndex())));
+            sendCommit(f, urgent);
             if (f.removedBy > 0 && dismissed(f)) {
                 i.remove();
             }
