@@ -120,6 +120,11 @@ public final class Consensus {
         return leadership == null || leadership.handsOver() ? 0 : leadership.proposals.add(false, payload);
     }
 
+    /** Whether something was proposed since the last {@link #flush}. */
+    public boolean awaitsFlush() {
+        return server.leadership != null && server.leadership.proposals.awaitFlush();
+    }
+
     /** Call it after a batch of inputs: appends proposed entries and sends all messages that are due. */
     public void flush(long now) {
         flush(now, Long.MAX_VALUE);

@@ -29,6 +29,10 @@ final class Proposals {
         return index;
     }
 
+    boolean awaitFlush() {
+        return !buffer.isEmpty();
+    }
+
     /** Appends all proposals. Returns false, and appends none, if the disk has no room. */
     boolean flush() {
         if (buffer.isEmpty()) {

@@ -301,8 +301,11 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
 
     /** How long to wait for new work before the next call of {@link #endOfBatch}. */
     long idleNanos() {
+        if (behind() || consensus.awaitsFlush()) { // applying proposes the batches that waited for it
+            return 0;
+        }
         long busy = session.busyNanos(now);
-        return behind() ? 0 : Math.min(session.gatherNanos(now), busy == 0 ? Long.MAX_VALUE : busy);
+        return Math.min(session.gatherNanos(now), busy == 0 ? Long.MAX_VALUE : busy);
     }
 
     @Override
