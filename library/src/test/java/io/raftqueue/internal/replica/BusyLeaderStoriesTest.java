@@ -22,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -228,6 +229,16 @@ class BusyLeaderStoriesTest {
         soon(follower::leads);
         assertThat(follower.core.ready()).isFalse();
         soon(send(follower)::isDone);
+    }
+
+    @Test
+    void theOnlyOneOfACrowdThatComesBackWaitsOnce() {
+        long usual = soon(send(follower)::isDone);
+        passes(SOON);
+        var crowd = Stream.generate(() -> send(follower)).limit(8).toList();
+        soon(() -> crowd.stream().allMatch(CompletableFuture::isDone));
+        assertThat(soon(send(follower)::isDone)).isBetween(usual + MILLI, usual + 2 * MILLI);
+        assertThat(soon(send(follower)::isDone)).isEqualTo(usual);
     }
 
     @ParameterizedTest
