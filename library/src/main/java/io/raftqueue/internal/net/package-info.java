@@ -1,5 +1,5 @@
 /**
- * Messages between nodes, and the TCP connections that carry them. No other internal package uses sockets.
+ * Messages between nodes, and the TCP connections that carry them. No other part of a replica uses sockets.
  *
  * <p>Read in this order:
  *
