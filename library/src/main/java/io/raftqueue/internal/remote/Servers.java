@@ -52,9 +52,9 @@ final class Servers implements AutoCloseable {
     private static final int FORBIDDEN = 403;
     private static final int UNAUTHORIZED = 401;
     private static final int TOO_LARGE = 413;
-    private static final int UNAVAILABLE = 503;
     private static final int OK = 200;
     private static final String BYTES = "application/octet-stream";
+    private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
 
     /**
      * What a server answered.
@@ -239,7 +239,7 @@ final class Servers implements AutoCloseable {
     /** @param doubtful whether an earlier try may have been applied */
     private ClientAnswer lasting(Reply answer, boolean doubtful) throws Trouble {
         if (answer.status() != OK) {
-            throw refusal(answer.status(), detail(answer), doubtful);
+            throw refusal(answer, doubtful);
         }
         ClientAnswer read;
         try {
@@ -261,15 +261,19 @@ final class Servers implements AutoCloseable {
         return read;
     }
 
-    /** The server did not even look at the request. Returns what callers get, unless another one is to be asked. */
-    private RuntimeException refusal(int status, String detail, boolean doubtful) throws Trouble {
+    /** A node or a proxy before it refused the whole request. Returns what callers get, unless another one is to be asked. */
+    private RuntimeException refusal(Reply answer, boolean doubtful) throws Trouble {
+        int status = answer.status();
+        String detail = problem(answer, "detail", "no answer of a RaftQueue server");
         ClientFailure.Kind kind = switch (status) {
             case UNAUTHORIZED, FORBIDDEN -> ClientFailure.Kind.NOT_ALLOWED;
             case TOO_LARGE -> ClientFailure.Kind.TOO_LARGE;
             default -> ClientFailure.Kind.NOT_NOW;
         };
         if (kind == ClientFailure.Kind.NOT_NOW || doubtful) {
-            throw new Trouble("HTTP " + status + ": " + detail, status >= 500 && status != UNAVAILABLE);
+            // Only a node knows: a proxy also says 503 when it has passed the request on, and lost the answer.
+            boolean open = status >= 500 && !problem(answer, "type", "").startsWith(NOT_APPLIED);
+            throw new Trouble("HTTP " + status + ": " + detail, open);
         }
         trouble = kind == ClientFailure.Kind.NOT_ALLOWED ? detail : "";
         return new ClientFailure(kind, "not applied: " + detail).exception();
@@ -282,12 +286,12 @@ final class Servers implements AutoCloseable {
         }
     }
 
-    private static String detail(Reply answer) {
+    private static String problem(Reply answer, String field, String otherwise) {
         try {
-            String detail = Problems.JSON.readTree(answer.body()).path("detail").asText("");
-            return detail.isEmpty() ? "no answer of a RaftQueue server" : detail;
-        } catch (IOException e) {
-            return "no answer of a RaftQueue server";
+            String text = Problems.JSON.readTree(answer.body()).path(field).asText("");
+            return text.isEmpty() ? otherwise : text;
+        } catch (IOException noJson) {
+            return otherwise;
         }
     }
 

@@ -32,11 +32,11 @@ final class CuttingProxy implements AutoCloseable {
         return "localhost:" + listening.getLocalPort();
     }
 
-    private interface Task {
+    interface Task {
         void run() throws IOException;
     }
 
-    private static void begin(Task task) {
+    static void begin(Task task) {
         var thread = new Thread(
                 () -> {
                     try {

@@ -1,0 +1,82 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A client that knows one address only, where a proxy answers by itself, loses answers, or chooses the node. */
+@Timeout(60)
+class ClientBehindBalancerTest {
+    private static final Duration SOON = Duration.ofMillis(300);
+
+    /** The end of the headers, the version, and the kind of a request that waits for messages. */
+    private static final String AWAIT = "\r\n\r\n\1\6";
+
+    private final LoneNode lone = new LoneNode();
+    private final HttpAdapter http =
+            HttpAdapter.builder(lone.node).address("localhost:0").start();
+    private final Balancer balancer = new Balancer(this::pass);
+    private final RaftQueueClient client =
+            RaftQueueClient.builder().to(balancer.address()).open();
+    private final RaftQueue<String> queue = client.queue("orders", PayloadCodec.string());
+    private final AtomicInteger requests = new AtomicInteger();
+
+    ClientBehindBalancerTest() throws IOException {}
+
+    @AfterEach
+    void close() throws IOException {
+        client.close();
+        balancer.close();
+        http.close();
+        lone.close();
+    }
+
+    private byte[] pass(int connection, byte[] request) throws IOException {
+        return Balancer.pass(http.address(), request);
+    }
+
+    private List<String> stored() {
+        return lone.queue().browse(1_000).stream().map(Message::payload).toList();
+    }
+
+    /** As Envoy does, when its connection to the node ends before the answer. */
+    @Test
+    void a503OfAProxyLeavesOpenWhatWasApplied() {
+        balancer.rule = (connection, request) -> {
+            byte[] unused = pass(connection, request);
+            return Balancer.own(503);
+        };
+        CompletableFuture<Long> first = queue.withTimeout(Duration.ofSeconds(1)).sendAsync("a");
+        await().until(first::isDone);
+        balancer.rule = this::pass;
+        queue.send("b");
+
+        assertThat(stored()).containsExactly("a", "b");
+        assertThatThrownBy(first::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+    }
+
+    private void limitRequestsTo(int bytes, Balancer.Rule others) {
+        balancer.rule = (connection, request) ->
+                request.length > bytes ? Balancer.own(413) : others.answer(connection, request);
+    }
+}
