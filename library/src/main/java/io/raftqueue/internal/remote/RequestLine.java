@@ -148,7 +148,7 @@ final class RequestLine {
             back(packed);
             return;
         } catch (RuntimeException | Error e) {
-            packed.forEach(call -> call.fail(failure(e)));
+            packed.forEach(call -> fail(call, failure(e)));
             return;
         }
         troubles = 0;
@@ -250,6 +250,13 @@ final class RequestLine {
         }
     }
 
+    /** Whoever hears that the outcome is unknown waits for a late answer: none will come. */
+    private static void fail(Asked call, RuntimeException why) {
+        if (!call.caller.completeExceptionally(why) || why instanceof OutcomeUnknownException) {
+            call.completeLate(null);
+        }
+    }
+
     private static RuntimeException failure(Throwable failure) {
         return failure instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(failure);
     }
@@ -269,17 +276,15 @@ final class RequestLine {
             Asked call = packed.get(i);
             ClientFailure refusal = told.answer().failures().get(i);
             Result result = told.answer().results().get(i);
-            if (refusal != null || result == null) {
-                call.fail(
-                        refusal == null
-                                ? new IllegalStateException("a server left out an answer")
-                                : refusal.exception());
+            if (refusal != null) {
+                fail(call, told.tries() > 1 ? Servers.refusedAgain(refusal.text()) : refusal.exception());
+            } else if (result == null) {
+                call.fail(new IllegalStateException("a server left out an answer"));
             } else if (result instanceof Result.Refused refused
                     && (refused.why() == Result.Refusal.NO_SUCH_SESSION
                             || refused.why() == Result.Refusal.REQUEST_OVER)) {
-                call.caller.completeExceptionally(new OutcomeUnknownException("outcome unknown: it was sent "
+                fail(call, new OutcomeUnknownException("outcome unknown: it was sent "
                         + told.tries() + " times, and the cluster has forgotten its answer; it may have been applied"));
-                call.completeLate(null);
             } else if (result instanceof Result.Refused refused && refused.why() == Result.Refusal.PASSED_OVER) {
                 call.fail(ClientService.passedOver());
             } else if (!call.caller.complete(result)) {

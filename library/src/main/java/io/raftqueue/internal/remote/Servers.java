@@ -270,13 +270,21 @@ final class Servers implements AutoCloseable {
             case TOO_LARGE -> ClientFailure.Kind.TOO_LARGE;
             default -> ClientFailure.Kind.NOT_NOW;
         };
-        if (kind == ClientFailure.Kind.NOT_NOW || doubtful) {
+        if (kind == ClientFailure.Kind.TOO_LARGE && doubtful) { // it would never pass, nor would any behind it
+            return refusedAgain("HTTP " + status + ": " + detail);
+        } else if (kind == ClientFailure.Kind.NOT_NOW || doubtful) {
             // Only a node knows: a proxy also says 503 when it has passed the request on, and lost the answer.
             boolean open = status >= 500 && !problem(answer, "type", "").startsWith(NOT_APPLIED);
             throw new Trouble("HTTP " + status + ": " + detail, open);
         }
         trouble = kind == ClientFailure.Kind.NOT_ALLOWED ? detail : "";
         return new ClientFailure(kind, "not applied: " + detail).exception();
+    }
+
+    /** A refusal says nothing about an earlier try, whose answer is lost. */
+    static OutcomeUnknownException refusedAgain(String why) {
+        return new OutcomeUnknownException(
+                "outcome unknown: it may have been applied, but the answer is lost; the next try was refused (" + why + ")");
     }
 
     private void leave(int server, String why) {

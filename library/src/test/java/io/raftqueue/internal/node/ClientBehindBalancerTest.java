@@ -75,8 +75,36 @@ class ClientBehindBalancerTest {
         assertThatThrownBy(first::join).hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 
+    @Test
+    void aRefusalOfTheSecondTrySaysNothingAboutTheFirst() {
+        balancer.rule = (connection, request) -> {
+            byte[] answer = pass(connection, request);
+            lone.replica.full(true);
+            return requests.incrementAndGet() == 1 ? Balancer.own(502) : answer;
+        };
+
+        assertThatThrownBy(() -> queue.send("a"))
+                .isInstanceOf(OutcomeUnknownException.class)
+                .hasMessageContaining("no room");
+        assertThat(stored()).containsExactly("a");
+    }
+
     private void limitRequestsTo(int bytes, Balancer.Rule others) {
         balancer.rule = (connection, request) ->
                 request.length > bytes ? Balancer.own(413) : others.answer(connection, request);
+    }
+
+    @Test
+    void aRequestInDoubtThatNeverPassesHoldsUpNoOther() {
+        balancer.rule = (connection, request) -> {
+            limitRequestsTo(900, this::pass);
+            return Balancer.own(502);
+        };
+        CompletableFuture<Long> large = queue.sendAsync("l".repeat(1_000));
+        await().until(large::isDone);
+        queue.send("small");
+
+        assertThat(stored()).containsExactly("small");
+        assertThatThrownBy(large::join).hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 }
