@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
@@ -32,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread of its own sends the requests and tells the callers, without a lock: they add calls while they hold theirs.
  */
 final class RequestLine {
-    private static final int MOST_BYTES = 1 << 20;
-
     private static final long LONGEST_GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** The call of a command. */
@@ -85,6 +84,9 @@ final class RequestLine {
     private int troubles;
 
     private long gatherUntil;
+
+    /** Of a request with several commands. A proxy may take fewer, and then its refusal must not hit those that fit. */
+    private int mostBytes = 1 << 20;
 
     /**
      * The line of one client. Nothing is sent before a thread calls {@link #run}.
@@ -148,7 +150,12 @@ final class RequestLine {
             back(packed);
             return;
         } catch (RuntimeException | Error e) {
-            packed.forEach(call -> fail(call, failure(e)));
+            if (e instanceof MessageTooLargeException && packed.size() > 1) {
+                mostBytes = packed.stream().mapToInt(call -> call.size).sum() / 2;
+                back(packed);
+            } else {
+                packed.forEach(call -> fail(call, failure(e)));
+            }
             return;
         }
         troubles = 0;
@@ -202,7 +209,7 @@ final class RequestLine {
         while (!waiting.isEmpty() && packed.size() < ClientCommand.MOST) {
             Asked call = waiting.element();
             answer += ClientService.likelyBytes(call.command, figures);
-            if (!packed.isEmpty() && (bytes + call.size > MOST_BYTES || answer > ClientService.MOST_RECEIVED)) {
+            if (!packed.isEmpty() && (bytes + call.size > mostBytes || answer > ClientService.MOST_RECEIVED)) {
                 break;
             }
             packed.add(call);

@@ -107,4 +107,22 @@ class ClientBehindBalancerTest {
         assertThat(stored()).containsExactly("small");
         assertThatThrownBy(large::join).hasCauseInstanceOf(OutcomeUnknownException.class);
     }
+
+    @Test
+    void messagesThatAreTooLargeOnlyTogetherTravelApart() {
+        var allWait = new CompletableFuture<Void>();
+        limitRequestsTo(900, (connection, request) -> {
+            allWait.join();
+            return pass(connection, request);
+        });
+        List<String> small = IntStream.range(0, 40).mapToObj(i -> "m".repeat(100) + i).toList();
+        small.subList(0, 20).forEach(queue::sendAsync);
+        CompletableFuture<Long> large = queue.sendAsync("l".repeat(1_000));
+        small.subList(20, 39).forEach(queue::sendAsync);
+        allWait.complete(null);
+        queue.send(small.get(39));
+
+        assertThat(stored()).isEqualTo(small);
+        assertThatThrownBy(large::join).hasCauseInstanceOf(MessageTooLargeException.class);
+    }
 }
