@@ -141,6 +141,13 @@ public final class ConnectionPool implements AutoCloseable {
         watchIdle();
     }
 
+    /** The next request gets a new connection: a load balancer may give that to another server. */
+    public void leave() {
+        for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
+            discard(next.connection());
+        }
+    }
+
     private void discard(ServerConnection connection) {
         connection.close();
         open.remove(connection);

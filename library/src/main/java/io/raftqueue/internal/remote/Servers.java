@@ -289,6 +289,7 @@ final class Servers implements AutoCloseable {
 
     private void leave(int server, String why) {
         trouble = servers.get(server).server() + ": " + why;
+        servers.get(server).leave();
         if (Math.floorMod(current, servers.size()) == server) {
             current = server + 1;
         }

@@ -125,4 +125,18 @@ class ClientBehindBalancerTest {
         assertThat(stored()).isEqualTo(small);
         assertThatThrownBy(large::join).hasCauseInstanceOf(MessageTooLargeException.class);
     }
+
+    /** A service of Kubernetes chooses the node for each connection, and ends none when that node is no longer ready. */
+    @Test
+    void aConnectionToANodeWithoutLeaderIsLeft() {
+        try (var cutOff = new LoneNode();
+                HttpAdapter its =
+                        HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
+            cutOff.replica.leaderless(true);
+            balancer.rule =
+                    (connection, request) -> Balancer.pass((connection == 0 ? its : http).address(), request);
+            queue.send("a");
+        }
+        assertThat(stored()).containsExactly("a");
+    }
 }
