@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -197,8 +198,12 @@ public final class RemoteReplica implements Replica {
     /** Asks for what changes nothing. */
     private CompletableFuture<Told> ask(ClientRequest request, long nanos) {
         long end = System.nanoTime() + nanos;
-        return servers.ask(request, 0, () -> !closed && System.nanoTime() - end < 0)
-                .handle((told, failure) -> {
+        CompletableFuture<Told> answer = servers.ask(request, 0, () -> !closed && System.nanoTime() - end < 0);
+        // A try at a silent server may last far longer.
+        Future<?> late = timer.schedule(
+                () -> answer.completeExceptionally(new ClosedException("its time is over")), nanos, TimeUnit.NANOSECONDS);
+        return answer.handle((told, failure) -> {
+                    late.cancel(false);
                     if (failure instanceof ClosedException) {
                         throw closed
                                 ? ended()

@@ -139,4 +139,15 @@ class ClientBehindBalancerTest {
         }
         assertThat(stored()).containsExactly("a");
     }
+
+    @Test
+    void aListOfQueuesEndsAtItsDeadlineAndNotWithItsRequest() {
+        balancer.rule = (connection, request) -> Balancer.SILENCE;
+        try (RaftQueueClient hasty =
+                RaftQueueClient.builder().to(balancer.address()).timeout(SOON).open()) {
+            assertThatThrownBy(hasty::queues)
+                    .isInstanceOf(NoLeaderException.class)
+                    .hasMessageNotContaining("no answer in time");
+        }
+    }
 }
