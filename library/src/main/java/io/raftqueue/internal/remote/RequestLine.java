@@ -312,13 +312,18 @@ final class RequestLine {
 
     /** Returns the calls that still wait. */
     private List<Asked> finish(long nanos) {
+        long end = System.nanoTime() + nanos;
+        boolean interrupted = false;
         lock.lock();
         try {
-            try {
-                for (long left = nanos; left > 0 && (underWay || !waiting.isEmpty()); ) {
-                    left = quiet.awaitNanos(left);
+            for (long left = nanos; left > 0 && (underWay || !waiting.isEmpty()); left = end - System.nanoTime()) {
+                try {
+                    long unused = quiet.awaitNanos(left);
+                } catch (InterruptedException e) {
+                    interrupted = true; // that is how many services are stopped: what they sent still has its time
                 }
-            } catch (InterruptedException e) {
+            }
+            if (interrupted) {
                 Thread.currentThread().interrupt();
             }
             closed = true;

@@ -150,4 +150,24 @@ class ClientBehindBalancerTest {
                     .hasMessageNotContaining("no answer in time");
         }
     }
+
+    /** A service is often stopped by an interrupt. */
+    @Test
+    void aThreadThatWasInterruptedFinishesWhatWasSentWhenItCloses() {
+        Thread closer = Thread.currentThread();
+        var closes = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            closes.join();
+            await().until(() -> closer.getState() != Thread.State.RUNNABLE);
+            return pass(connection, request);
+        };
+        List<CompletableFuture<Long>> sent = List.of(queue.sendAsync("a"), queue.sendAsync("b"));
+        closes.complete(null);
+        closer.interrupt();
+        client.close();
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(sent).map(CompletableFuture::join).containsExactly(1L, 2L);
+        await().until(balancer.open::isEmpty);
+    }
 }
