@@ -60,6 +60,6 @@ final class TakenBatch<T> implements TakenMessages<T> {
         if (back == null) {
             back = queue.putBack(messages == null ? taken : taken.subList(0, messages.size()));
         }
-        return back.copy();
+        return Calls.offEngine(back, queue.node.threads);
     }
 }

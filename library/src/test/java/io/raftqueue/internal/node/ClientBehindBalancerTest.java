@@ -170,4 +170,16 @@ class ClientBehindBalancerTest {
         assertThat(sent).map(CompletableFuture::join).containsExactly(1L, 2L);
         await().until(balancer.open::isEmpty);
     }
+
+    @Test
+    void whoeverHearsThatMessagesAreBackMayCallTheQueue() {
+        queue.send("a");
+        var taken = queue.pollAsync(1, Duration.ZERO).join();
+        lone.replica.hold();
+        CompletableFuture<Long> next = taken.putBack().thenApply(back -> queue.send("b"));
+        lone.replica.release();
+
+        await().until(next::isDone); // not by join(), which may run the callback itself
+        assertThat(next).isCompletedWithValue(2L);
+    }
 }
