@@ -166,11 +166,16 @@ public final class RemoteReplica implements Replica {
         return call.caller;
     }
 
-    /** Looks again, unless that is under way. */
+    /**
+     * Looks again, unless that is under way. Not on this thread, which may hold the lock of a line of callers or of a worker:
+     * whoever begins a look tells the listeners himself, if its answer is quicker than he is.
+     */
     private void refresh(String queue) {
         if (!closed && refreshing.add(queue)) {
-            var unused = look(queue, System.nanoTime() + deadline.toNanos())
-                    .whenComplete((done, failure) -> refreshing.remove(queue));
+            timer.execute(() -> {
+                var unused = look(queue, System.nanoTime() + deadline.toNanos())
+                        .whenComplete((done, failure) -> refreshing.remove(queue));
+            });
         }
     }
 

@@ -160,8 +160,11 @@ final class RequestLine {
         }
         troubles = 0;
         expect(packed.size(), System.nanoTime() - began);
-        onAnswer.accept(told);
-        answered(packed, told);
+        try {
+            onAnswer.accept(told);
+        } finally { // else messages that were received would be lost
+            answered(packed, told);
+        }
     }
 
     /**

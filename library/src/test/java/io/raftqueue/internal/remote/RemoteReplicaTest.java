@@ -1,0 +1,47 @@
+package io.raftqueue.internal.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Those who hear of new messages may fail, as when there is no memory. */
+@Timeout(60)
+class RemoteReplicaTest {
+    private final LoneNode lone = new LoneNode();
+    private final HttpAdapter http =
+            HttpAdapter.builder(lone.node).address("localhost:0").start();
+    private final RemoteReplica remote = new RemoteReplica(
+            "client",
+            Duration.ofSeconds(10),
+            ServerAddresses.parse(List.of(http.address())).all(),
+            null,
+            () -> null);
+
+    @AfterEach
+    void close() {
+        remote.close();
+        http.close();
+        lone.close();
+    }
+
+    @Test
+    void aCallerIsAnsweredThoughAListenerFails() {
+        lone.queue().sendAll(List.of("a", "b"));
+        remote.onArrival(queue -> {
+            throw new OutOfMemoryError("of a test");
+        });
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+
+        assertThat(remote.submit(new Command.Take("orders", 1, 0), deadline).join())
+                .isInstanceOf(Result.Taken.class);
+    }
+}
