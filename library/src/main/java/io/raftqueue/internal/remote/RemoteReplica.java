@@ -45,6 +45,9 @@ public final class RemoteReplica implements Replica {
     private static final long FINISH_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long WAIT_MILLIS = 8_000;
 
+    /** A server that lets callers wait says nothing, as does one that is gone. A look tells them apart, and finds messages. */
+    private static final long LOOK_MILLIS = 2_000;
+
     /** Whoever asks for older figures again and again gets newer ones soon. */
     private static final long OLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -102,6 +105,11 @@ public final class RemoteReplica implements Replica {
                 DaemonThreads.repeatable(() -> calls.tick(System.nanoTime(), this::situationNow)),
                 TICK_MILLIS,
                 TICK_MILLIS,
+                TimeUnit.MILLISECONDS);
+        var unusedToo = timer.scheduleWithFixedDelay(
+                DaemonThreads.repeatable(() -> awaited.forEach(this::refresh)),
+                LOOK_MILLIS,
+                LOOK_MILLIS,
                 TimeUnit.MILLISECONDS);
         DaemonThreads.named("raftqueue-" + name + "-requests")
                 .newThread(requests::run)

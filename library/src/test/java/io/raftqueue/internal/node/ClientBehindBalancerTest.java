@@ -182,4 +182,23 @@ class ClientBehindBalancerTest {
         await().until(next::isDone); // not by join(), which may run the callback itself
         assertThat(next).isCompletedWithValue(2L);
     }
+
+    @Test
+    @Tag("campaign")
+    void whoeverWaitsAtASilentNodeGetsItsMessageFromAnother() {
+        balancer.rule = (connection, request) -> {
+            if (new String(request, StandardCharsets.ISO_8859_1).contains(AWAIT)) {
+                requests.incrementAndGet();
+                return Balancer.SILENCE;
+            }
+            return pass(connection, request);
+        };
+        assertThat(queue.size()).isZero();
+        CompletableFuture<String> message = queue.pollAsync(Duration.ofHours(1));
+        await().until(() -> requests.get() > 0);
+        await().during(SOON).until(() -> !message.isDone()); // a look that began with the wait has found nothing
+        lone.queue().send("a");
+
+        assertThat(message).succeedsWithin(Duration.ofSeconds(20)).isEqualTo("a");
+    }
 }
