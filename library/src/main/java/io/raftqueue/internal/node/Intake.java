@@ -83,6 +83,14 @@ final class Intake<T> {
      * time. For batches, only one request is open. While a batch waits for more messages, the request ends with that wait.
      */
     void ask() {
+        askForMore();
+        // Only now: if the time of a batch was over by then, no request ends with it, and nothing else would begin it.
+        if (hasNext()) {
+            passOnElsewhere();
+        }
+    }
+
+    private void askForMore() {
         Ask asking;
         synchronized (worker) {
             int expected = asked.stream().mapToInt(each -> each.messages).sum();
@@ -134,7 +142,13 @@ final class Intake<T> {
 
     private @Nullable HandlerRun<T> next() {
         synchronized (worker) {
-            return worker.running() - arrived.size() < concurrency ? arrived.next() : null;
+            return hasNext() ? arrived.next() : null;
+        }
+    }
+
+    private boolean hasNext() {
+        synchronized (worker) {
+            return !paused && arrived.hasNext() && worker.running() - arrived.size() < concurrency;
         }
     }
 

@@ -7,7 +7,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The messages of one worker that have no thread yet, divided among calls of its handler. Guarded by the worker.
@@ -75,10 +74,13 @@ final class UnbegunMessages<T> {
         return free < 0 ? 0 : free * work.most() + (fills() ? runs.getLast().room : 0);
     }
 
-    /** The next call of the handler; null if there is none, or it waits for more messages. */
-    @Nullable
+    /** Whether there is a call of the handler that does not wait for more messages. */
+    boolean hasNext() {
+        return runs.size() > (fills() ? 1 : 0);
+    }
+
     HandlerRun<T> next() {
-        return runs.size() == 1 && fills() ? null : runs.poll();
+        return runs.remove();
     }
 
     void remove(HandlerRun<T> run) {

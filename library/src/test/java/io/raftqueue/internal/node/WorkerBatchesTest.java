@@ -14,6 +14,7 @@ import io.raftqueue.internal.replica.LoggedLines;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -133,6 +134,19 @@ class WorkerBatchesTest extends CallersOfOneNode {
             assertThat(worker.concurrency()).isEqualTo(1);
         }
         assertThat(handled).containsExactly(List.of("a", "b", "c"), List.of("e"));
+    }
+
+    /** Its time may end at any moment, also between the look whether it begins and the request for more. */
+    @Test
+    void aBatchBeginsWheneverItsTimeEnds() {
+        for (int i = 0; i < 600; i++) {
+            var begun = new CompletableFuture<Void>();
+            queue.send("a");
+            try (Worker worker = queue.subscribe(ONE, 3, Duration.ofNanos(50L * i), batch -> begun.complete(null))) {
+                assertThat(begun).succeedsWithin(Duration.ofSeconds(20));
+                assertThat(worker.isPaused()).isFalse();
+            }
+        }
     }
 
     @Test
