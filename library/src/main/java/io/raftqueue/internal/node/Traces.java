@@ -45,7 +45,7 @@ final class Traces {
             return;
         }
         current.forEach((name, value) -> {
-            if (MessageBody.isTrace(name)) {
+            if (value != null && MessageBody.isTrace(name)) {
                 headers.put(name, value);
             }
         });

@@ -108,6 +108,14 @@ class TracesTest extends CallersOfOneNode {
         assertThat(queue.browse(2)).extracting(each -> each.headers().size()).containsExactly(0, 1);
     }
 
+    /** As with {@code headers.put("tracestate", request.getHeader("tracestate"))}. */
+    @Test
+    void aHeaderWithoutValueIsLeftOut() {
+        lone.node.tracing(new Tracing(headers -> headers.put("tracestate", null), headers -> () -> {}));
+        queue.send("a");
+        assertThat(queue.browse(1).get(0).headers()).isEmpty();
+    }
+
     @Test
     void aTracerThatFailsStopsNothing() {
         lone.node.tracing(new Tracing(
