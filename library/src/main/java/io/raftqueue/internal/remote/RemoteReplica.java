@@ -214,24 +214,25 @@ public final class RemoteReplica implements Replica {
         CompletableFuture<Told> answer = servers.ask(request, 0, () -> !closed && System.nanoTime() - end < 0);
         // A try at a silent server may last far longer.
         Future<?> late = timer.schedule(
-                () -> answer.completeExceptionally(new ClosedException("its time is over")), nanos, TimeUnit.NANOSECONDS);
+                () -> answer.completeExceptionally(new ClosedException("its time is over")),
+                nanos,
+                TimeUnit.NANOSECONDS);
         return answer.handle((told, failure) -> {
-                    late.cancel(false);
-                    if (failure instanceof ClosedException) {
-                        throw closed
-                                ? ended()
-                                : new NoLeaderException(
-                                        "no server answered in time; nothing was changed, retry is safe: "
-                                                + situationNow());
-                    } else if (failure != null) {
-                        throw failure instanceof CompletionException known ? known : new CompletionException(failure);
-                    }
-                    ClientFailure refusal = told.answer().failures().get(0);
-                    if (refusal != null) {
-                        throw refusal.exception();
-                    }
-                    return told;
-                });
+            late.cancel(false);
+            if (failure instanceof ClosedException) {
+                throw closed
+                        ? ended()
+                        : new NoLeaderException(
+                                "no server answered in time; nothing was changed, retry is safe: " + situationNow());
+            } else if (failure != null) {
+                throw failure instanceof CompletionException known ? known : new CompletionException(failure);
+            }
+            ClientFailure refusal = told.answer().failures().get(0);
+            if (refusal != null) {
+                throw refusal.exception();
+            }
+            return told;
+        });
     }
 
     @Override

@@ -293,8 +293,10 @@ final class RequestLine {
             } else if (result instanceof Result.Refused refused
                     && (refused.why() == Result.Refusal.NO_SUCH_SESSION
                             || refused.why() == Result.Refusal.REQUEST_OVER)) {
-                fail(call, new OutcomeUnknownException("outcome unknown: it was sent "
-                        + told.tries() + " times, and the cluster has forgotten its answer; it may have been applied"));
+                fail(
+                        call,
+                        new OutcomeUnknownException("outcome unknown: it was sent " + told.tries()
+                                + " times, and the cluster has forgotten its answer; it may have been applied"));
             } else if (result instanceof Result.Refused refused && refused.why() == Result.Refusal.PASSED_OVER) {
                 call.fail(ClientService.passedOver());
             } else if (!call.caller.complete(result)) {

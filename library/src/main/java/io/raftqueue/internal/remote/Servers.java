@@ -284,7 +284,8 @@ final class Servers implements AutoCloseable {
     /** A refusal says nothing about an earlier try, whose answer is lost. */
     static OutcomeUnknownException refusedAgain(String why) {
         return new OutcomeUnknownException(
-                "outcome unknown: it may have been applied, but the answer is lost; the next try was refused (" + why + ")");
+                "outcome unknown: it may have been applied, but the answer is lost; the next try was refused (" + why
+                        + ")");
     }
 
     private void leave(int server, String why) {

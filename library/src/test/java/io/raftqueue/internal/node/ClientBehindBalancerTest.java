@@ -115,12 +115,14 @@ class ClientBehindBalancerTest {
             allWait.join();
             return pass(connection, request);
         });
-        List<String> small = IntStream.range(0, 40).mapToObj(i -> "m".repeat(100) + i).toList();
-        small.subList(0, 20).forEach(queue::sendAsync);
+        List<String> small =
+                IntStream.range(0, 40).mapToObj(i -> "m".repeat(100) + i).toList();
+        var before = small.subList(0, 20).stream().map(queue::sendAsync).toList();
         CompletableFuture<Long> large = queue.sendAsync("l".repeat(1_000));
-        small.subList(20, 39).forEach(queue::sendAsync);
+        var after = small.subList(20, 40).stream().map(queue::sendAsync).toList();
         allWait.complete(null);
-        queue.send(small.get(39));
+        before.forEach(CompletableFuture::join);
+        after.forEach(CompletableFuture::join);
 
         assertThat(stored()).isEqualTo(small);
         assertThatThrownBy(large::join).hasCauseInstanceOf(MessageTooLargeException.class);
@@ -133,8 +135,7 @@ class ClientBehindBalancerTest {
                 HttpAdapter its =
                         HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
             cutOff.replica.leaderless(true);
-            balancer.rule =
-                    (connection, request) -> Balancer.pass((connection == 0 ? its : http).address(), request);
+            balancer.rule = (connection, request) -> Balancer.pass((connection == 0 ? its : http).address(), request);
             queue.send("a");
         }
         assertThat(stored()).containsExactly("a");
