@@ -108,7 +108,10 @@ public final class OpenCalls {
                         Stage.WAITING,
                         new NoLeaderException(
                                 "not applied: no leader took it" + within + "; retry is safe (" + state + ")"));
-        if (!ended && call.get() == Stage.UNDER_WAY) { // else the raft thread is failing it just now
+        Stage stage = ended ? Stage.OVER : call.get();
+        if (stage == Stage.WAITING) { // a client has just put it back in line
+            end(call, now, state);
+        } else if (stage == Stage.UNDER_WAY) { // else the raft thread is failing it just now
             call.caller.completeExceptionally(
                     call.changes
                             ? new OutcomeUnknownException(
