@@ -11,6 +11,7 @@ import io.undertow.server.protocol.http.HttpServerConnection;
 import io.undertow.util.PooledAdaptor;
 import java.io.IOException;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -54,6 +55,7 @@ final class HttpsPort {
             new ThreadPoolExecutor(HANDSHAKES, HANDSHAKES, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                 Thread thread = new Thread(task, "raftqueue-http-handshake");
                 thread.setDaemon(true);
+                thread.setUncaughtExceptionHandler((ended, failure) -> handshakeFailed(failure));
                 return thread;
             });
 
@@ -65,6 +67,14 @@ final class HttpsPort {
         this.listener = listener;
         this.connections = connections;
         this.ssl = new UndertowXnioSsl(xnio, OptionMap.EMPTY, buffers, tls.https(), handshakes);
+    }
+
+    private static void handshakeFailed(Throwable failure) {
+        if (failure instanceof RejectedExecutionException) {
+            LOG.debug("the server was closed during a handshake", failure);
+        } else {
+            LOG.error("a handshake failed unexpectedly", failure);
+        }
     }
 
     static boolean isSecure(HttpServerExchange exchange) {
