@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Votes, cut tails, snapshots, installs and copies together, interrupted at every file operation. */
+@Tag("campaign")
 class CrashAsFollowerTest {
     private static final int STEPS = 45;
     private static final Runnable NOTHING = () -> {};

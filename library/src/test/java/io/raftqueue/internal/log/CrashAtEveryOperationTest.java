@@ -6,9 +6,11 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
 import java.util.Random;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A power cut before each single file operation of recorded runs, with several ways to lose what was not forced. */
+@Tag("campaign")
 class CrashAtEveryOperationTest {
     private static final int STEPS = 60;
 

@@ -7,9 +7,11 @@ import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Sends, takes, snapshots, deletions and copies, interrupted at every file operation: every waiting message keeps its body. */
+@Tag("campaign")
 class CrashWithMessagesTest {
     private static final int STEPS = 70;
 

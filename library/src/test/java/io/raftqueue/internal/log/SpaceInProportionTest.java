@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The log takes space in proportion to what waits, whatever the traffic was. Everything in 1/256 of the real sizes: segments
  * of 64 KiB for 16 MiB, documents of 4 KiB for 1 MiB.
  */
+@Tag("campaign")
 class SpaceInProportionTest {
     private static final int SEGMENT = 64 << 10;
     private static final LogOptions OPTIONS = LogFixture.SMALL.withSegmentBytes(SEGMENT);

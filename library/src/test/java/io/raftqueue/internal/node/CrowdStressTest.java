@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * the leader goes and answers come late. Each message reaches one of them or stays, and each of them hears something.
  */
 @Timeout(180)
+@Tag("campaign")
 class CrowdStressTest {
     private static final int STEPS = 8_000;
     private static final int WAIT_FOR_EVER = 300;

@@ -18,11 +18,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Callers that give up all the time: what they leave behind is neither lost, nor overtaken, nor back after a purge. */
 @Timeout(180)
+@Tag("campaign")
 class GivingUpStressTest {
     private static final int MESSAGES = 5_000;
 

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Seeded clusters in the hands of an operator: see {@link OperatorSchedule}. {@code -Dsimulation.operator.schedules=} says
  * how many, {@code -Dsimulation.seed=} where to begin.
  */
+@Tag("campaign")
 class OperatorSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.operator.schedules", 20);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
