@@ -54,6 +54,8 @@ public final class Main {
 
     static CommandLine configured(CommandLine queue) {
         return queue.setPosixClusteredShortOptionsAllowed(false)
+                // Otherwise a message "@all", or "curl -d @body.json" behind "work", would become the words of a file.
+                .setExpandAtFiles(false)
                 // If a flag is repeated, the last one counts, as in Go.
                 .setOverwrittenOptionsAllowed(true)
                 // Otherwise -tls=certs and -id=demo would have no value, because commands are called so.

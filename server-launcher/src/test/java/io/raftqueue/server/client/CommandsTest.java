@@ -8,10 +8,13 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -275,6 +279,16 @@ class CommandsTest {
 
         assertThat(typed.code()).isIn(CommandFailure.USAGE, CommandFailure.RUNTIME);
         assertThat(typed.err().lines().findFirst().orElse("")).startsWith(help);
+    }
+
+    @Test
+    void aWordWithAnAtSignIsNoFileOfArguments(@TempDir Path folder) throws IOException {
+        String word = "@" + Files.writeString(folder.resolve("body.json"), "other");
+
+        queue("send", "at", word);
+        queue("send", "at", "@@all");
+
+        assertThat(queue("receive", "at", "--max=2", "--body").lines()).containsExactly(word, "@@all");
     }
 
     @Test
