@@ -106,6 +106,9 @@ public final class Main {
         if (failure instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {
             String argument = unmatched.getUnmatched().get(0);
+            if (argument.isEmpty()) {
+                return "unexpected empty argument: leave it out, or set the variable that it comes from";
+            }
             if ("\u2010\u2011\u2012\u2013\u2014\u2212".indexOf(argument.charAt(0)) >= 0) {
                 return argument + " begins with another dash, as pages and word processors write it: type -"
                         + argument.substring(1);

@@ -33,7 +33,7 @@ public final class BatchSender {
 
     public BatchSender(ClusterClient client, String queue) {
         this.client = client;
-        this.path = "/queues/" + ClusterClient.encoded(queue) + "/messages:batch";
+        this.path = ClusterClient.queue(queue) + "/messages:batch";
     }
 
     /**

@@ -75,6 +75,19 @@ public final class ClusterClient {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
+    /** The path of a queue. */
+    static String queue(String name) {
+        return "/queues/" + part("the name of the queue", name);
+    }
+
+    /** Without it the path would be another one, whose 404 a script takes for "there is no message". */
+    static String part(String what, String text) {
+        if (text.isEmpty()) {
+            throw CommandFailure.usage(what + " is empty: write it, or set the variable that it comes from");
+        }
+        return encoded(text);
+    }
+
     /**
      * A request that changes nothing.
      *

@@ -45,7 +45,7 @@ final class HeldLeases {
     HeldLeases(ClusterClient client, String queue, Duration lease, Duration patience) {
         this.client = client;
         this.patient = client.patient(patience);
-        this.path = "/queues/" + ClusterClient.encoded(queue);
+        this.path = ClusterClient.queue(queue);
         this.lease = lease;
         var keeper = new Thread(this::keep, "leases");
         keeper.setDaemon(true);

@@ -65,7 +65,7 @@ public final class MembersCommand implements Callable<Integer> {
     }
 
     private static String path(String id) {
-        return MEMBERS + "/" + ClusterClient.encoded(id);
+        return MEMBERS + "/" + ClusterClient.part("the id of the member", id);
     }
 
     @Command(

@@ -9,6 +9,12 @@ abstract class OfQueue implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "QUEUE", description = "Name of the queue.")
     String queue = "";
 
+    static void checkMax(long max, int least) {
+        if (max < least) {
+            throw CommandFailure.usage("--max=" + max + " is no number of messages: write " + least + " or more");
+        }
+    }
+
     /** One that prints some of its messages. */
     abstract static class Some extends OfQueue {
         @Option(

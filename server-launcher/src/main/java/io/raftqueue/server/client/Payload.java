@@ -51,7 +51,7 @@ final class Payload {
             String type = contentType != null
                     ? contentType
                     : isUtf8(body) ? "text/plain; charset=utf-8" : "application/octet-stream";
-            out.writeBytes(ascii(",\"contentType\":" + quoted(type)));
+            out.writeBytes((",\"contentType\":" + quoted(type)).getBytes(StandardCharsets.UTF_8));
         }
         fields.forEach(
                 (name, value) -> out.writeBytes((",\"" + name + "\":" + value).getBytes(StandardCharsets.UTF_8)));

@@ -96,6 +96,7 @@ public final class PeekCommand extends OfQueue.Some {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
+            checkMax(max, follow ? 0 : 1);
             var browse = new Browse(server.connect(), queue, null);
             Output out = server.output();
             List<Received> last = browse.last(max);
@@ -127,7 +128,7 @@ public final class PeekCommand extends OfQueue.Some {
         Browse(ClusterClient client, String queue, @Nullable String state) {
             this.client = client;
             this.dead = "dead".equals(state);
-            this.path = "/queues/" + ClusterClient.encoded(queue) + "/messages?"
+            this.path = ClusterClient.queue(queue) + "/messages?"
                     + (state == null ? "" : "state=" + ClusterClient.encoded(state) + "&");
         }
 
@@ -152,6 +153,7 @@ public final class PeekCommand extends OfQueue.Some {
 
         /** Whether there were any. */
         boolean print(Output out, long from, int max) throws InterruptedException {
+            checkMax(max, 1);
             long next = Math.max(1, from);
             int shown = 0;
             while (shown < max) {

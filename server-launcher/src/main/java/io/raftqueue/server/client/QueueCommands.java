@@ -19,10 +19,6 @@ public final class QueueCommands {
 
     private QueueCommands() {}
 
-    private static String path(String queue) {
-        return "/queues/" + ClusterClient.encoded(queue);
-    }
-
     private static void print(Output out, String done, String name, long number) {
         var json = JsonNodeFactory.instance.objectNode().put(name, number);
         out.done(out.isJson() ? json.toString() : number + " " + done);
@@ -102,9 +98,9 @@ public final class QueueCommands {
             }
             ClusterClient client = server.connect();
             if (!json.isEmpty()) {
-                var unused = client.put(path(queue)).body(json.toString()).json();
+                var unused = client.put(ClusterClient.queue(queue)).body(json.toString()).json();
             }
-            JsonNode settings = client.get(path(queue)).json().path("settings");
+            JsonNode settings = client.get(ClusterClient.queue(queue)).json().path("settings");
             Output out = server.output();
             out.json(settings);
             var rows = new ArrayList<List<String>>();
@@ -137,7 +133,7 @@ public final class QueueCommands {
             long all = 0;
             long some;
             do { // a repeated request requeues what is left
-                some = client.post(path(queue) + "/messages:requeue?" + (id == null ? "max=" + AT_ONCE : "id=" + id))
+                some = client.post(ClusterClient.queue(queue) + "/messages:requeue?" + (id == null ? "max=" + AT_ONCE : "id=" + id))
                         .repeatable()
                         .json()
                         .path("requeued")
@@ -168,14 +164,14 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             ClusterClient client = server.connect();
-            JsonNode figures = client.get(path(queue)).json();
+            JsonNode figures = client.get(ClusterClient.queue(queue)).json();
             long count = dead
                     ? figures.path("dead").asLong()
                     : figures.path("depth").asLong() + figures.path("delayed").asLong();
             if (count > 0) {
                 question.ask("remove " + count + (dead ? " dead" : "") + " messages of " + queue + "?");
             }
-            long purged = client.delete(path(queue) + "/messages" + (dead ? "?state=dead" : ""))
+            long purged = client.delete(ClusterClient.queue(queue) + "/messages" + (dead ? "?state=dead" : ""))
                     .repeatable()
                     .json()
                     .path("purged")
@@ -201,13 +197,13 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             ClusterClient client = server.connect();
-            JsonNode figures = client.get(path(queue)).json();
+            JsonNode figures = client.get(ClusterClient.queue(queue)).json();
             long count = figures.path("depth").asLong()
                     + figures.path("leased").asLong()
                     + figures.path("delayed").asLong()
                     + figures.path("dead").asLong();
             question.ask("remove queue " + queue + " with " + count + " messages?");
-            var unused = client.delete(path(queue)).json();
+            var unused = client.delete(ClusterClient.queue(queue)).json();
             return 0;
         }
     }
@@ -243,6 +239,7 @@ public final class QueueCommands {
             if (from.equals(to)) {
                 throw CommandFailure.usage("both are " + from + ": give another queue to move to");
             }
+            OfQueue.checkMax(max, 1);
             var leases = new HeldLeases(server.connect(), from, HeldLeases.USUAL, Duration.ofSeconds(30));
             leases.endOnSignal();
             var progress = new Progress("messages");

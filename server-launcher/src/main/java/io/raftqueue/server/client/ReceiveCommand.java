@@ -40,12 +40,10 @@ public final class ReceiveCommand extends OfQueue.Some {
     @Override
     public @Nullable Integer call() throws InterruptedException {
         Duration patience = TimeText.parse(wait);
-        if (patience == null || max < 1) {
-            throw CommandFailure.usage(
-                    patience == null
-                            ? "--wait=" + wait + " is no time: write a number and a unit, such as 20s"
-                            : "--max=" + max + " is no number of messages: write 1 or more");
+        if (patience == null) {
+            throw CommandFailure.usage("--wait=" + wait + " is no time: write a number and a unit, such as 20s");
         }
+        checkMax(max, 1);
         var leases = new HeldLeases(server.connect(), queue, HeldLeases.USUAL, Duration.ofSeconds(30));
         leases.endOnSignal();
         Output out = server.output();

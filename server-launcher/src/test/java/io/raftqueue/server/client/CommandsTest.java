@@ -264,6 +264,11 @@ class CommandsTest {
                 "send own x --delay=soon | --delay=soon is no time",
                 "send own x --dely=5s | unknown flag --dely=5s: did you mean --delay",
                 "receive own --max=0 | --max=0 is no number of messages",
+                "peek own --max=0 | --max=0 is no number of messages",
+                "dead own --max=0 | --max=0 is no number of messages",
+                "tail own --max=-1 | --max=-1 is no number of messages",
+                "move own other --max=0 | --max=0 is no number of messages",
+                "send own x --content-type=text/\u00fc | the body does not say what to send",
                 "receive | QUEUE is missing",
                 "recieve own | unexpected argument recieve: did you mean receive",
                 "staus | unexpected argument staus: did you mean status?",
@@ -279,6 +284,16 @@ class CommandsTest {
 
         assertThat(typed.code()).isIn(CommandFailure.USAGE, CommandFailure.RUNTIME);
         assertThat(typed.err().lines().findFirst().orElse("")).startsWith(help);
+    }
+
+    /** As a variable that is not set gives it. A script must not take that for an empty queue. */
+    @ParameterizedTest
+    @CsvSource({"receive, is empty", "peek, is empty", "set, is empty", "members remove, is empty", "list, empty argument"})
+    void anEmptyWordIsAWrongCommandLine(String command, String help) {
+        Typed typed = queue((command + " ").split(" ", -1));
+
+        assertThat(typed.code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(typed.err().lines().findFirst().orElse("")).contains(help);
     }
 
     @Test
