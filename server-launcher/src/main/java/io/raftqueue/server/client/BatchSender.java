@@ -99,7 +99,7 @@ public final class BatchSender {
         }
         if (answer.status() >= 300) {
             CommandFailure refusal = request.refused(answer);
-            boolean doubt = request.doubts() > 0 || answer.status() == 500 || answer.status() == 504;
+            boolean doubt = request.doubts() > 0;
             throw OF_CONTENT.contains(answer.status()) ? refusal.ofContent() : doubt ? refusal.inDoubt() : refusal;
         }
         var ids = new ArrayList<String>();

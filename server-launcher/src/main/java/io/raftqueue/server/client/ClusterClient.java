@@ -13,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
@@ -112,6 +111,10 @@ public final class ClusterClient {
         return new Request("PUT", path).repeatable();
     }
 
+    private interface Reading<T> {
+        T read(HttpAnswer answer) throws IOException;
+    }
+
     /** A request that is not sent yet. For one thread, and to be sent once. */
     public final class Request {
         private final String method;
@@ -147,7 +150,7 @@ public final class ClusterClient {
             return this;
         }
 
-        /** How many tries may have been done beside the last one. */
+        /** How many tries may have been done without an answer that says so. */
         int doubts() {
             return doubts;
         }
@@ -170,12 +173,7 @@ public final class ClusterClient {
          * @throws CommandFailure if no server gave an answer
          */
         public NodeClient.Answer answer() throws InterruptedException {
-            try {
-                return NodeClient.Answer.of(send());
-            } catch (IOException e) {
-                throw CommandFailure.runtime("the answer of " + server() + " to " + this + " ended early ("
-                        + CommandFailure.oneLine(e) + ")" + (method.equals("GET") ? ": try again" : ": it was done"));
-            }
+            return send(NodeClient.Answer::of);
         }
 
         /**
@@ -199,15 +197,12 @@ public final class ClusterClient {
          * @throws CommandFailure if it was refused, or no server gave an answer
          */
         public InputStream stream() throws InterruptedException {
-            HttpAnswer answer = send();
-            if (answer.status() < 300) {
+            return send(answer -> {
+                if (answer.status() >= 300) {
+                    throw refused(NodeClient.Answer.of(answer));
+                }
                 return answer;
-            }
-            try {
-                throw refused(NodeClient.Answer.of(answer));
-            } catch (IOException e) {
-                throw refused(new NodeClient.Answer(answer.status(), "", Optional.empty()));
-            }
+            });
         }
 
         /** A refusal as a failure of the command: one line, with what to do. */
@@ -215,29 +210,36 @@ public final class ClusterClient {
             return RefusalText.of(server(), this.toString(), answer);
         }
 
-        private HttpAnswer send() throws InterruptedException {
+        /** An answer that ends while it is read is as none. */
+        private <T> T send(Reading<T> reading) throws InterruptedException {
             long end = System.nanoTime() + patience.toNanos();
             long pause = FIRST_PAUSE_MILLIS;
             for (int tries = 1; ; tries++) {
                 boolean last = tries >= servers.size() && System.nanoTime() - end >= 0;
                 HostPort server = server();
+                boolean began = false;
                 try {
                     HttpAnswer answer = node.send(
                             server, new HttpRequest(method, path, headers, body.apply(doubts)), ANSWER.plus(wait));
-                    if (last || !another(answer.status())) {
-                        return answer.withoutDeadline(SILENCE_MILLIS);
+                    began = true;
+                    boolean unknown = leavesOutcomeOpen(answer);
+                    doubts += unknown ? 1 : 0;
+                    // After 429 and 503 nothing was done, and another server, or the same one later, may do it.
+                    boolean another = unknown ? repeatable : answer.status() == 429 || answer.status() == 503;
+                    if (last || !another) {
+                        return reading.read(answer.withoutDeadline(SILENCE_MILLIS));
                     }
-                    doubts += answer.status() == 500 || answer.status() == 504 ? 1 : 0;
                     answer.close();
                 } catch (IOException e) {
                     boolean doubtful = !nothingWasDone(e);
                     doubts += doubtful ? 1 : 0;
+                    String reason = began ? "it ended early: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
                     if (!repeatable && doubtful) {
                         throw CommandFailure.runtime("no answer from " + server + " to " + this + " ("
-                                + NodeClient.reason(e) + "): it may have been done, so look before you repeat it");
+                                + reason + "): it may have been done, so look before you repeat it");
                     }
                     if (last) {
-                        throw CommandFailure.temporary("no answer from " + server + " (" + NodeClient.reason(e)
+                        throw CommandFailure.temporary("no answer from " + server + " (" + reason
                                 + "): start a node there, or give --server the HTTP address of one that runs");
                     }
                 }
@@ -249,11 +251,11 @@ public final class ClusterClient {
             }
         }
 
-        /** Whether another server, or the same one later, may do what this one did not. */
-        private boolean another(int status) {
-            return switch (status) {
-                case 429, 503 -> true; // nothing was done
-                case 500, 504 -> repeatable;
+        private boolean leavesOutcomeOpen(HttpAnswer answer) {
+            return switch (answer.status()) {
+                case 500, 504 -> true;
+                // That of a node refuses a join. That of a proxy says that its node is gone, perhaps with the request.
+                case 502 -> !"application/problem+json".equals(answer.header("Content-Type"));
                 default -> false;
             };
         }

@@ -14,8 +14,10 @@ final class RefusalText {
                     + " --token-file=FILE if it asks for tokens");
         }
         if (answer.problem() == null) {
-            return CommandFailure.runtime(server + " answered " + request + " with " + detail
-                    + ": give --server the HTTP address of a RaftQueue node");
+            String answered = server + " answered " + request + " with " + detail;
+            return answer.status() >= 502 && answer.status() <= 504
+                    ? CommandFailure.temporary(answered + ", as a proxy does: start the nodes behind it")
+                    : CommandFailure.runtime(answered + ": give --server the HTTP address of a RaftQueue node");
         }
         return switch (answer.status()) {
             case 401, 403 ->

@@ -1,0 +1,97 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpServer;
+import io.raftqueue.RaftNode;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.text.HostPort;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Commands that meet a node that dies within its answer, a proxy whose node is gone, or a server that is no node. */
+@Timeout(60)
+class BadAnswersTest {
+    private static RaftNode node;
+    private static HttpAdapter http;
+
+    private final List<HttpServer> servers = new ArrayList<>();
+    private final AtomicInteger asked = new AtomicInteger();
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = RaftNode.temporary();
+        node.awaitReady(Duration.ofSeconds(60));
+        http = HttpAdapter.builder(node).address("localhost:0").start();
+    }
+
+    @AfterAll
+    static void stop() {
+        http.close();
+        node.close();
+    }
+
+    @AfterEach
+    void stopOthers() {
+        servers.forEach(server -> server.stop(0));
+    }
+
+    /** Gives this answer to everything, but for so many bytes at its end. */
+    private HostPort server(int status, String body, int missing) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            asked.incrementAndGet();
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(status, body.length() + missing);
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.US_ASCII));
+            exchange.getResponseBody().flush();
+            exchange.close();
+        });
+        server.start();
+        servers.add(server);
+        return new HostPort("127.0.0.1", server.getAddress().getPort());
+    }
+
+    private static Typed queue(String servers, String... arguments) {
+        return Typed.queue(Map.of(ServerOptions.SERVER, servers, "HOME", "/nonexistent"), arguments);
+    }
+
+    /** Who is told that nothing was sent sends it again. And "queue work" goes on only after what is temporary. */
+    @ParameterizedTest
+    @CsvSource({"201, 9", "502, 0", "504, 0"})
+    void whatMayBeStoredIsInDoubtAndMayPass(int status, int missing) throws IOException {
+        var sender = new BatchSender(new ClusterClient(List.of(server(status, "{", missing)), Login.NONE), "doubt");
+
+        assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8)), false))
+                .isInstanceOfSatisfying(CommandFailure.class, failure -> {
+                    assertThat(failure.isInDoubt()).as("in doubt").isTrue();
+                    assertThat(failure.isTemporary()).as("temporary").isTrue();
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"201, 9", "502, 0"})
+    void theNextServerIsAsked(int status, int missing) throws IOException {
+        Typed sent = queue(server(status, "{", missing) + "," + http.address(), "send", "next", "x");
+
+        assertThat(sent.err()).isEmpty();
+        assertThat(sent.out()).startsWith("{\"id\":");
+    }
+}
