@@ -97,13 +97,14 @@ public final class BatchSender {
         if (one && request.doubts() > 0 && "key-reused".equals(answer.problem())) {
             return List.of();
         }
-        if (answer.status() >= 300) {
+        JsonNode stored = answer.json().path("ids");
+        if (stored.size() != messages.size()) {
             CommandFailure refusal = request.refused(answer);
             boolean doubt = request.doubts() > 0;
             throw OF_CONTENT.contains(answer.status()) ? refusal.ofContent() : doubt ? refusal.inDoubt() : refusal;
         }
         var ids = new ArrayList<String>();
-        for (JsonNode id : answer.json().path("ids")) {
+        for (JsonNode id : stored) {
             ids.add(id.asText());
         }
         return ids;

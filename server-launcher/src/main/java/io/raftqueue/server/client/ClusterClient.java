@@ -184,7 +184,7 @@ public final class ClusterClient {
          */
         public JsonNode json() throws InterruptedException {
             NodeClient.Answer answer = answer();
-            if (answer.status() >= 300) {
+            if (!answer.isSuccess()) {
                 throw refused(answer);
             }
             return answer.json();

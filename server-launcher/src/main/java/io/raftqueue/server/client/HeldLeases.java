@@ -67,7 +67,7 @@ final class HeldLeases {
             ClusterClient.Request request =
                     client.post(path + "/lease" + query).repeatable().waiting(wait);
             NodeClient.Answer answer = request.answer();
-            if (answer.status() >= 300) {
+            if (!answer.isSuccess()) {
                 throw request.refused(answer);
             }
             List<Received> some = answer.status() == 204 ? List.of() : Received.of(answer);
@@ -195,7 +195,7 @@ final class HeldLeases {
         ClusterClient.Request request =
                 by.post(path + "/deliveries/" + message.receipt() + "/" + how).repeatable();
         NodeClient.Answer answer = (body.isEmpty() ? request : request.body(body)).answer();
-        if (answer.status() >= 300 && answer.status() != 409) {
+        if (!answer.isSuccess() && answer.status() != 409) {
             throw request.refused(answer);
         }
         return answer.status() != 409;

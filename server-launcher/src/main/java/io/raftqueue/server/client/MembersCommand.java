@@ -85,7 +85,7 @@ public final class MembersCommand implements Callable<Integer> {
                         .put("address", raft.toString())
                         .toString())
                 .answer();
-        if (answer.status() >= 300) {
+        if (!answer.isSuccess()) {
             throw join.refused(answer);
         }
         given.output()
@@ -132,7 +132,7 @@ public final class MembersCommand implements Callable<Integer> {
             NodeClient.Answer done = now == null || now.path("self").asBoolean()
                     ? request.answer()
                     : ofLeader(client, leader, now.path("httpAddress").asText(""), path);
-            if (done.status() < 300) {
+            if (done.isSuccess()) {
                 given.output().line(id + " leads");
                 return 0;
             } else if (done.status() != CONFLICT || leader.equals(before)) {

@@ -92,6 +92,11 @@ public final class NodeClient {
             }
         }
 
+        /** Whether a node did it. Another server may answer everything with 200 and a page. */
+        boolean isSuccess() {
+            return status < 300 && (body.isEmpty() || body.startsWith("{"));
+        }
+
         /** Whether the node hears only https at this port. */
         public boolean wantsHttps() {
             return json().path("type").asText("").endsWith(":use-https");

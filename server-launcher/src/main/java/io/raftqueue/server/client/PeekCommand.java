@@ -145,7 +145,7 @@ public final class PeekCommand extends OfQueue.Some {
         List<Received> from(long id, int limit) throws InterruptedException {
             ClusterClient.Request request = client.get(path + "from=" + id + "&limit=" + limit);
             NodeClient.Answer answer = request.answer();
-            if (answer.status() >= 300) {
+            if (!answer.isSuccess()) {
                 throw request.refused(answer);
             }
             return Received.of(answer);

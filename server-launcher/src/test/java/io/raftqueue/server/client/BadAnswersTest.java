@@ -94,4 +94,22 @@ class BadAnswersTest {
         assertThat(sent.err()).isEmpty();
         assertThat(sent.out()).startsWith("{\"id\":");
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "send orders x, <html>",
+        "send orders x, {}",
+        "list, <html>",
+        "peek orders, <html>",
+        "receive orders, <html>",
+        "set orders paused=true, <html>",
+        "members remove node03, <html>",
+        "members add node04 localhost:1, <html>"
+    })
+    void theConsentOfAnotherServerIsNoSuccess(String line, String body) throws IOException {
+        Typed typed = queue(server(200, body, 0).toString(), line.split(" "));
+
+        assertThat(typed.code()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(typed.err()).hasLineCount(1).contains("give --server the HTTP address of a RaftQueue node");
+    }
 }
