@@ -71,8 +71,8 @@ final class StatusCommand implements Callable<Integer> {
             }
             return new StatusWatch(cluster, options.output(), Duration.ofSeconds(watch)).run();
         }
-        HostPort node = cluster.server();
         NodeClient client = cluster.node().within(TIMEOUT);
+        HostPort node = firstThatAnswers(client, cluster.servers());
         JsonNode stats = json(client, node, "/stats");
         JsonNode members = json(client, node, "/members").path("members");
         // The name of a leader is not enough: its disk may hang, or this node may have left the cluster.
@@ -97,6 +97,20 @@ final class StatusCommand implements Callable<Integer> {
         }
         out.flush();
         return notReady == null ? 0 : CommandFailure.RUNTIME;
+    }
+
+    /** Or the last one, which then is asked, and so tells why it does not answer. */
+    private static HostPort firstThatAnswers(NodeClient client, List<HostPort> servers) throws InterruptedException {
+        int last = servers.size() - 1;
+        for (HostPort server : servers.subList(0, last)) {
+            try {
+                var unused = client.get(server, "/stats");
+                return server;
+            } catch (IOException e) {
+                // If it is a member, the next one shows that it is not reached.
+            }
+        }
+        return servers.get(last);
     }
 
     static @Nullable String notReady(NodeClient.Answer readiness) {

@@ -110,6 +110,7 @@ public final class BackupCommand implements Callable<Integer> {
                     if (tries == TRIES) {
                         throw cutOff(client, e);
                     }
+                    client.passOver(client.server());
                 }
             }
         }

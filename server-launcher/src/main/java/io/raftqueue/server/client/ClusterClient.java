@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 
 /**
@@ -33,7 +34,9 @@ public final class ClusterClient {
     private final List<HostPort> servers;
     private final NodeClient node;
     private final Duration patience;
-    private volatile int current;
+
+    /** Shared with its {@link #patient} copies: else each of them would wait for a frozen server. */
+    private final AtomicInteger current;
 
     /**
      * @param servers in the order in which they are asked; not empty
@@ -41,13 +44,14 @@ public final class ClusterClient {
      * @throws CommandFailure if its CA cannot be used
      */
     public ClusterClient(List<HostPort> servers, Login login) {
-        this(List.copyOf(servers), new NodeClient(ANSWER, login), Duration.ZERO);
+        this(List.copyOf(servers), new NodeClient(ANSWER, login), Duration.ZERO, new AtomicInteger());
     }
 
-    private ClusterClient(List<HostPort> servers, NodeClient node, Duration patience) {
+    private ClusterClient(List<HostPort> servers, NodeClient node, Duration patience, AtomicInteger current) {
         this.servers = servers;
         this.node = node;
         this.patience = patience;
+        this.current = current;
     }
 
     /**
@@ -56,12 +60,22 @@ public final class ClusterClient {
      * @param patience for how long; without it, each server is asked once
      */
     public ClusterClient patient(Duration patience) {
-        return new ClusterClient(servers, node, patience);
+        return new ClusterClient(servers, node, patience, current);
     }
 
     /** The server that answered last, or the first one. */
     public HostPort server() {
-        return servers.get(Math.floorMod(current, servers.size()));
+        return servers.get(Math.floorMod(current.get(), servers.size()));
+    }
+
+    /** In the order in which they were given. */
+    public List<HostPort> servers() {
+        return servers;
+    }
+
+    /** The one behind it is asked first from now on. */
+    void passOver(HostPort server) {
+        current.set(servers.indexOf(server) + 1);
     }
 
     /** For requests to one certain node. */
@@ -243,7 +257,7 @@ public final class ClusterClient {
                                 + "): start a node there, or give --server the HTTP address of one that runs");
                     }
                 }
-                current = servers.indexOf(server) + 1;
+                passOver(server);
                 if (tries % servers.size() == 0) {
                     TimeUnit.MILLISECONDS.sleep(pause);
                     pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);

@@ -95,6 +95,32 @@ class BadAnswersTest {
         assertThat(sent.out()).startsWith("{\"id\":");
     }
 
+    @Test
+    void aBackupThatIsCutOffComesFromTheNextServer(@TempDir Path folder) throws IOException {
+        Typed backup = queue(server(200, "R", 9) + "," + http.address(), "backup", folder.toString());
+
+        assertThat(backup.err()).isEmpty();
+        assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+    }
+
+    @Test
+    void statusAsksTheNextServer() throws IOException {
+        Typed status = queue(server(200, "{", 9) + "," + http.address(), "status");
+
+        assertThat(status.err()).isEmpty();
+        assertThat(status.code()).isZero();
+    }
+
+    @Test
+    void aServerThatFailedAtTheLeaseIsNotAskedForTheAck() throws IOException {
+        queue(http.address(), "send", "acked", "x");
+
+        Typed received = queue(server(503, "{}", 0) + "," + http.address(), "receive", "acked");
+
+        assertThat(received.out()).contains("\"payload\":\"x\"");
+        assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "send orders x, <html>",
