@@ -13,6 +13,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -62,8 +63,21 @@ public final class Main {
                 .setAllowSubcommandsAsOptionParameters(true)
                 .setUsageHelpWidth(110)
                 .setUsageHelpAutoWidth(false)
+                .setExecutionStrategy(Main::run)
                 .setParameterExceptionHandler(Main::wrongCommandLine)
                 .setExecutionExceptionHandler((failure, command, parsed) -> failed(failure, command));
+    }
+
+    /** A command would pass over the flags of a node before it: "-haddr=test:3000 purge" would purge elsewhere. */
+    private static int run(ParseResult parsed) {
+        if (parsed.hasSubcommand() && parsed.matchedOptions().stream().anyMatch(flag -> !asksForText(flag))) {
+            throw new ParameterException(parsed.commandSpec().commandLine(), "a command is the first word");
+        }
+        return new CommandLine.RunLast().execute(parsed);
+    }
+
+    private static boolean asksForText(OptionSpec flag) {
+        return flag.usageHelp() || flag.versionHelp();
     }
 
     private static int wrongCommandLine(ParameterException failure, String[] args) {
@@ -108,6 +122,9 @@ public final class Main {
             String argument = unmatched.getUnmatched().get(0);
             if (argument.isEmpty()) {
                 return "unexpected empty argument: leave it out, or set the variable that it comes from";
+            }
+            if (argument.equals("help")) { // the nearest word is "delete"
+                return "unexpected argument help: -h lists all commands and flags, also behind a command";
             }
             if ("\u2010\u2011\u2012\u2013\u2014\u2212".indexOf(argument.charAt(0)) >= 0) {
                 return argument + " begins with another dash, as pages and word processors write it: type -"

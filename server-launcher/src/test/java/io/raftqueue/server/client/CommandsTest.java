@@ -275,6 +275,8 @@ class CommandsTest {
                 "snd own x | unexpected argument snd: did you mean send?",
                 "work own | COMMAND is missing",
                 "--json list | write list first, and --json behind it",
+                "-haddr=localhost:1 purge own --yes | write purge first, and -haddr=localhost:1 behind it",
+                "help | unexpected argument help: -h lists",
                 "peek a/b | queue name",
                 "work own -- ./nothing.sh | there is no program ./nothing.sh that can be run",
                 "peek own --server=localhost | address --server=localhost is malformed: it has no port",
