@@ -99,8 +99,8 @@ public final class PeekCommand extends OfQueue.Some {
             checkMax(max, follow ? 0 : 1);
             var browse = new Browse(server.connect(), queue, null);
             Output out = server.output();
-            List<Received> last = browse.last(max);
-            browse.print(out, last);
+            List<Received> last = browse.last(Math.max(1, max)); // new ones are behind the newest
+            browse.print(out, max == 0 ? List.of() : last);
             long next = last.isEmpty() ? 1 : Browse.after(last);
             browse.patience(FOLLOWING);
             while (follow) {

@@ -7,9 +7,13 @@ import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.Main;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.Writer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +29,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -239,6 +244,28 @@ class CommandsTest {
                 .extracting(line -> line.replaceAll(".*\"payload\":(\\d+).*", "$1"))
                 .containsExactly("58", "59", "60");
         assertThat(queue("tail", "tail", "--max=100").lines()).hasSize(30);
+    }
+
+    @Test
+    @Timeout(60)
+    void followingShowsOnlyNewOnesIfNoOldOnesAreAskedFor() throws InterruptedException {
+        queue("send", "followed", "old");
+        var out = new StringWriter();
+        var tail = new Thread(() -> Main.commandLine(Map.of(ServerOptions.SERVER, http.address()))
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(Writer.nullWriter()))
+                .execute("tail", "followed", "--max=0", "--follow"));
+        tail.start();
+        try {
+            while (!out.toString().contains("\"new\"")) { // those before its first look are old, too
+                queue("send", "followed", "new");
+            }
+        } finally {
+            tail.interrupt();
+            tail.join();
+        }
+
+        assertThat(out.toString()).doesNotContain("\"old\"");
     }
 
     @Test
