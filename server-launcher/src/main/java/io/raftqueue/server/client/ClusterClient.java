@@ -135,7 +135,7 @@ public final class ClusterClient {
         private final String path;
         private final List<String> headers = new ArrayList<>();
         private IntFunction<byte[]> body = doubts -> new byte[0];
-        private Duration wait = Duration.ZERO;
+        private Duration time = ANSWER;
         private boolean repeatable;
         private int doubts;
 
@@ -176,8 +176,14 @@ public final class ClusterClient {
         }
 
         /** How much longer than usual the answer may take, such as the {@code ?wait=} in the path. */
-        public Request waiting(Duration time) {
-            wait = time;
+        public Request waiting(Duration longer) {
+            time = ANSWER.plus(longer);
+            return this;
+        }
+
+        /** For what is of no use later: the next server is asked after this time, if that is less than usual. */
+        Request within(Duration most) {
+            time = most.compareTo(ANSWER) < 0 ? most : ANSWER;
             return this;
         }
 
@@ -234,7 +240,7 @@ public final class ClusterClient {
                 boolean began = false;
                 try {
                     HttpAnswer answer = node.send(
-                            server, new HttpRequest(method, path, headers, body.apply(doubts)), ANSWER.plus(wait));
+                            server, new HttpRequest(method, path, headers, body.apply(doubts)), time);
                     began = true;
                     boolean unknown = leavesOutcomeOpen(answer);
                     doubts += unknown ? 1 : 0;

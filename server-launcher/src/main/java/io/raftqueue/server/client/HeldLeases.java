@@ -19,6 +19,7 @@ final class HeldLeases {
     static final Duration USUAL = Duration.ofSeconds(30);
 
     private static final Duration LAST_STEP = Duration.ofSeconds(10);
+    private static final long SHORTEST_TRY_MILLIS = 1_000;
 
     private final Set<Received> held = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
     private final Duration lease;
@@ -97,9 +98,11 @@ final class HeldLeases {
      * receipts are not valid any more.
      */
     void extend(List<Received> messages) throws InterruptedException {
+        // A frozen server has to be left while another one can still extend.
+        Duration time = Duration.ofMillis(Math.max(SHORTEST_TRY_MILLIS, lease.toMillis() / 3));
         for (Received each : messages) {
             try {
-                settle(client, each, "extend?lease=" + TimeText.of(lease), "");
+                settle(request(client, each, "extend?lease=" + TimeText.of(lease)).within(time));
             } catch (CommandFailure e) {
                 if (e.isTemporary()) {
                     return; // no node serves, and each message would wait for an answer
@@ -147,7 +150,7 @@ final class HeldLeases {
     void giveBack(List<Received> messages) throws InterruptedException {
         try {
             for (Received each : messages) {
-                settle(client, each, "release", "");
+                settle(request(client, each, "release"));
                 held.remove(each);
             }
         } catch (CommandFailure e) {
@@ -184,17 +187,19 @@ final class HeldLeases {
     boolean settle(Received message, String how, String body) throws InterruptedException {
         step = Step.SETTLES;
         try {
-            return settle(patient, message, how, body);
+            return settle(request(patient, message, how).body(body));
         } finally {
             held.remove(message);
             step = Step.OTHER;
         }
     }
 
-    private boolean settle(ClusterClient by, Received message, String how, String body) throws InterruptedException {
-        ClusterClient.Request request =
-                by.post(path + "/deliveries/" + message.receipt() + "/" + how).repeatable();
-        NodeClient.Answer answer = (body.isEmpty() ? request : request.body(body)).answer();
+    private ClusterClient.Request request(ClusterClient by, Received message, String how) {
+        return by.post(path + "/deliveries/" + message.receipt() + "/" + how).repeatable();
+    }
+
+    private static boolean settle(ClusterClient.Request request) throws InterruptedException {
+        NodeClient.Answer answer = request.answer();
         if (!answer.isSuccess() && answer.status() != 409) {
             throw request.refused(answer);
         }

@@ -10,12 +10,14 @@ import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -119,6 +121,22 @@ class BadAnswersTest {
 
         assertThat(received.out()).contains("\"payload\":\"x\"");
         assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+    }
+
+    /** Other requests wait for 15 seconds, in which another worker would get the message. */
+    @Test
+    @Timeout(14)
+    void anExtensionLeavesAFrozenServerBeforeTheLeaseEnds() throws IOException, InterruptedException {
+        try (var frozen = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
+            var client = new ClusterClient(
+                    List.of(new HostPort("127.0.0.1", frozen.getLocalPort()), server(200, "{}", 0)), Login.NONE);
+            String body = "{\"messages\":[{\"id\":\"1\",\"payload\":1,\"receipt\":\"r\"}]}";
+
+            new HeldLeases(client, "orders", Duration.ofSeconds(3), Duration.ZERO)
+                    .extend(Received.of(new NodeClient.Answer(200, body, Optional.empty())));
+
+            assertThat(asked).hasValue(1);
+        }
     }
 
     @ParameterizedTest
