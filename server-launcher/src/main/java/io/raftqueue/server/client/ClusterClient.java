@@ -239,8 +239,8 @@ public final class ClusterClient {
                 HostPort server = server();
                 boolean began = false;
                 try {
-                    HttpAnswer answer = node.send(
-                            server, new HttpRequest(method, path, headers, body.apply(doubts)), time);
+                    HttpAnswer answer =
+                            node.send(server, new HttpRequest(method, path, headers, body.apply(doubts)), time);
                     began = true;
                     boolean unknown = leavesOutcomeOpen(answer);
                     doubts += unknown ? 1 : 0;
@@ -255,8 +255,8 @@ public final class ClusterClient {
                     doubts += doubtful ? 1 : 0;
                     String reason = began ? "it ended early: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
                     if (!repeatable && doubtful) {
-                        throw CommandFailure.runtime("no answer from " + server + " to " + this + " ("
-                                + reason + "): it may have been done, so look before you repeat it");
+                        throw CommandFailure.runtime("no answer from " + server + " to " + this + " (" + reason
+                                + "): it may have been done, so look before you repeat it");
                     }
                     if (last) {
                         throw CommandFailure.temporary("no answer from " + server + " (" + reason

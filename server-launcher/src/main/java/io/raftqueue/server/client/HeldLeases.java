@@ -102,7 +102,8 @@ final class HeldLeases {
         Duration time = Duration.ofMillis(Math.max(SHORTEST_TRY_MILLIS, lease.toMillis() / 3));
         for (Received each : messages) {
             try {
-                settle(request(client, each, "extend?lease=" + TimeText.of(lease)).within(time));
+                settle(request(client, each, "extend?lease=" + TimeText.of(lease))
+                        .within(time));
             } catch (CommandFailure e) {
                 if (e.isTemporary()) {
                     return; // no node serves, and each message would wait for an answer

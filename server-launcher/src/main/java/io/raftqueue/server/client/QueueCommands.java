@@ -98,7 +98,9 @@ public final class QueueCommands {
             }
             ClusterClient client = server.connect();
             if (!json.isEmpty()) {
-                var unused = client.put(ClusterClient.queue(queue)).body(json.toString()).json();
+                var unused = client.put(ClusterClient.queue(queue))
+                        .body(json.toString())
+                        .json();
             }
             JsonNode settings = client.get(ClusterClient.queue(queue)).json().path("settings");
             Output out = server.output();
@@ -133,7 +135,8 @@ public final class QueueCommands {
             long all = 0;
             long some;
             do { // a repeated request requeues what is left
-                some = client.post(ClusterClient.queue(queue) + "/messages:requeue?" + (id == null ? "max=" + AT_ONCE : "id=" + id))
+                some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
+                                + (id == null ? "max=" + AT_ONCE : "id=" + id))
                         .repeatable()
                         .json()
                         .path("requeued")

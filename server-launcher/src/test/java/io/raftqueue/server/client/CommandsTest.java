@@ -317,7 +317,13 @@ class CommandsTest {
 
     /** As a variable that is not set gives it. A script must not take that for an empty queue. */
     @ParameterizedTest
-    @CsvSource({"receive, is empty", "peek, is empty", "set, is empty", "members remove, is empty", "list, empty argument"})
+    @CsvSource({
+        "receive, is empty",
+        "peek, is empty",
+        "set, is empty",
+        "members remove, is empty",
+        "list, empty argument"
+    })
     void anEmptyWordIsAWrongCommandLine(String command, String help) {
         Typed typed = queue((command + " ").split(" ", -1));
 
