@@ -25,8 +25,8 @@ public final class Rehearsal implements Callable<Integer> {
     private static final String MESSAGE =
             "{\"id\":\"1\",\"sentAt\":\"2026-01-01T00:00:00Z\",\"contentType\":\"application/json\",\"payload\":{\"a\":[1,\"b\"]},"
                     + "\"receipt\":\"r\",\"deliveryCount\":1}";
-    private static final String ANSWER = "{\"ids\":[\"1\"],\"messages\":[" + MESSAGE + "],\"queues\":[{\"name\":\"q\","
-            + "\"oldestAge\":\"1ms\",\"settings\":{}}]}";
+    private static final String MESSAGES = "{\"ids\":[\"1\"],\"messages\":[" + MESSAGE + "]}";
+    private static final String QUEUES = "{\"queues\":[{\"name\":\"q\",\"oldestAge\":\"1ms\",\"settings\":{}}]}";
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -36,7 +36,8 @@ public final class Rehearsal implements Callable<Integer> {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             exchange.getRequestBody().readAllBytes();
-            byte[] answer = ANSWER.getBytes(StandardCharsets.US_ASCII);
+            boolean list = exchange.getRequestURI().getPath().equals("/queues");
+            byte[] answer = (list ? QUEUES : MESSAGES).getBytes(StandardCharsets.US_ASCII);
             exchange.sendResponseHeaders(200, answer.length);
             exchange.getResponseBody().write(answer);
             exchange.close();

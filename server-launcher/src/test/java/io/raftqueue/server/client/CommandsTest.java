@@ -350,6 +350,12 @@ class CommandsTest {
                 .doesNotContain("\u001b");
     }
 
+    /** Nobody sees it fail, and the classes behind the failure would not be stored. */
+    @Test
+    void theRehearsalRunsEachCommandToItsEnd() {
+        assertThat(queue("rehearse")).isEqualTo(new Typed(0, "", ""));
+    }
+
     @Test
     void bashCanCompleteEveryCommand() {
         var commands = new ArrayList<>(List.of("send", "receive", "work", "--parallel", "context"));
