@@ -92,7 +92,9 @@ final class OneCommand implements ServerOptions.Program {
                 }
             }
         }
-        return startsNode(typed, environment) ? node(environment) : Main.commandLine(environment);
+        return startsNode(typed, environment)
+                ? node(environment)
+                : Main.commandLine(environment).setExpandAtFiles(true);
     }
 
     /** Jackson takes as long to begin as picocli, and a second processor has nothing else to do. */
@@ -102,8 +104,9 @@ final class OneCommand implements ServerOptions.Program {
         thread.start();
     }
 
+    /** As in every release, the flags of a node may stand in a file: {@code queue @node01.flags}. */
     private static CommandLine node(Map<String, String> environment) {
-        return Main.configured(new CommandLine(new ServeCommand(environment)));
+        return Main.configured(new CommandLine(new ServeCommand(environment))).setExpandAtFiles(true);
     }
 
     private static boolean startsNode(String[] typed, Map<String, String> environment) {

@@ -1,0 +1,23 @@
+package io.raftqueue.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class OneCommandTest {
+    @Test
+    void aNodeReadsNoOtherCommandAndTakesFlagsFromAFile(@TempDir Path folder) throws IOException {
+        String[] typed = {"@" + Files.writeString(folder.resolve("node01.flags"), "-leader\n-id=node01\n")};
+
+        CommandLine queue = OneCommand.of(typed, Map.of());
+
+        assertThat(queue.getSubcommands()).isEmpty();
+        assertThat(queue.parseArgs(typed).matchedOption("-id").stringValues()).containsExactly("node01");
+    }
+}
