@@ -175,7 +175,6 @@ public final class QueueCommands {
                 question.ask("remove " + count + (dead ? " dead" : "") + " messages of " + queue + "?");
             }
             long purged = client.delete(ClusterClient.queue(queue) + "/messages" + (dead ? "?state=dead" : ""))
-                    .repeatable()
                     .json()
                     .path("purged")
                     .asLong();
