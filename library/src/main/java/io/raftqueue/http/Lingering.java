@@ -57,16 +57,15 @@ final class Lingering {
     private void discard() {
         boolean allowed = true;
         try (PooledByteBuffer pooled = connection.getByteBufferPool().allocate()) {
-            for (int reads = 0; reads < READS_IN_A_ROW && allowed; reads++) {
+            // With TLS, a read also brings nothing when the next record is not whole yet.
+            for (int reads = 0, empty = 0; reads < READS_IN_A_ROW && empty < 2 && allowed; reads++) {
                 pooled.getBuffer().clear();
                 int read = conduit.read(pooled.getBuffer());
                 if (read < 0) {
                     end();
                     return;
                 }
-                if (read == 0) {
-                    break;
-                }
+                empty = read == 0 ? empty + 1 : 0;
                 total += read;
                 allowed = pace.allows(read);
             }

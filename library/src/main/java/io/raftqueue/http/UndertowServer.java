@@ -14,6 +14,7 @@ import java.nio.channels.ClosedChannelException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -121,9 +122,9 @@ record UndertowServer(
             List<XnioExecutor.Key> rounds = List.of(
                     inFlight.begin(thread),
                     thread.executeAtInterval(connections::forgetClosed, 1, TimeUnit.SECONDS),
-                    thread.executeAtInterval(() -> files.execute(() -> guard.look(node)), 1, TimeUnit.SECONDS),
+                    thread.executeAtInterval(() -> unlessClosed(files, () -> guard.look(node)), 1, TimeUnit.SECONDS),
                     thread.executeAtInterval(
-                            () -> files.execute(recent::look), Recent.SECONDS_BETWEEN, TimeUnit.SECONDS));
+                            () -> unlessClosed(files, recent::look), Recent.SECONDS_BETWEEN, TimeUnit.SECONDS));
             acceptor.resumeAccepts();
             return new UndertowServer(
                     worker, rounds, acceptor, listener, buffers, https, inFlight, address, guard, new AtomicBoolean());
@@ -136,6 +137,15 @@ record UndertowServer(
                     "http address " + listen + " is not available: " + e.getMessage()
                             + ": stop what uses it, or choose another address",
                     e);
+        }
+    }
+
+    /** A round may begin just before it is removed. XNIO would log that as an error. */
+    private static void unlessClosed(XnioWorker worker, Runnable round) {
+        try {
+            worker.execute(round);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the server is closed", e);
         }
     }
 
