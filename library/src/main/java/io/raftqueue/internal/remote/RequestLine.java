@@ -80,6 +80,9 @@ final class RequestLine {
     private long session = newSession();
     private long request;
 
+    /** The calls of the last request, if a server said that it was not applied. */
+    private List<Asked> putOff = List.of();
+
     /** How many requests in a row no server could apply. */
     private int troubles;
 
@@ -140,6 +143,7 @@ final class RequestLine {
         packed.forEach(calls::left);
         packed.removeIf(call -> !call.begin());
         if (packed.isEmpty()) {
+            putOff = List.of();
             return;
         }
         long began = System.nanoTime();
@@ -225,22 +229,35 @@ final class RequestLine {
     private Told apply(List<Asked> packed) {
         List<Command> commands = packed.stream().map(call -> call.command).toList();
         var batch = new CommandBatch(CommandCodec.level(commands), new UUID(0, 0), 0, 1, commands);
+        if (!continuesPutOff(packed)) {
+            request++;
+        }
+        putOff = List.of();
         while (true) {
-            Told told = servers.askNow(new ClientRequest.Apply(session, ++request, batch), 0, () -> !closed);
+            Told told = servers.askNow(new ClientRequest.Apply(session, request, batch), 0, () -> !closed);
             if (!isForgotten(told)) {
                 return told;
             }
             session = newSession();
-            request = 0;
+            request = 1;
             if (told.tries() > 1) { // else it was surely not applied: it came once, and was refused
                 return told;
             }
         }
     }
 
-    /** Surely none of them was applied: they wait again, before all others. */
+    /**
+     * Whether these calls may have the number of the refused request: only in the same places. A load balancer may have given it
+     * to another node before, and then a new call would get the answer of an old one.
+     */
+    private boolean continuesPutOff(List<Asked> packed) {
+        int both = Math.min(putOff.size(), packed.size());
+        return both > 0 && putOff.subList(0, both).equals(packed.subList(0, both));
+    }
+
+    /** None of them was applied: they wait again, before all others. */
     private void back(List<Asked> packed) {
-        request--;
+        putOff = packed;
         lock.lock();
         try {
             for (int i = packed.size() - 1; i >= 0; i--) {

@@ -8,6 +8,7 @@ import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
+import io.raftqueue.internal.httpclient.Refusals;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.replica.DaemonThreads;
 import io.raftqueue.internal.text.Causes;
@@ -54,7 +55,6 @@ final class Servers implements AutoCloseable {
     private static final int TOO_LARGE = 413;
     private static final int OK = 200;
     private static final String BYTES = "application/octet-stream";
-    private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
 
     /**
      * What a server answered.
@@ -209,7 +209,7 @@ final class Servers implements AutoCloseable {
         } catch (IOException e) {
             silent = server;
             silentSince = System.nanoTime();
-            throw new Trouble(reason(e), !(e instanceof NotSentException || TlsTrouble.inHandshake(e)));
+            throw new Trouble(reason(e), !(e instanceof NotSentException));
         } catch (RuntimeException | Error e) {
             throw unread(e);
         }
@@ -273,8 +273,7 @@ final class Servers implements AutoCloseable {
         if (kind == ClientFailure.Kind.TOO_LARGE && doubtful) { // it would never pass, nor would any behind it
             return refusedAgain("HTTP " + status + ": " + detail);
         } else if (kind == ClientFailure.Kind.NOT_NOW || doubtful) {
-            // Only a node knows: a proxy also says 503 when it has passed the request on, and lost the answer.
-            boolean open = status >= 500 && !problem(answer, "type", "").startsWith(NOT_APPLIED);
+            boolean open = Refusals.leavesOutcomeOpen(status, problem(answer, "type", ""));
             throw new Trouble("HTTP " + status + ": " + detail, open);
         }
         trouble = kind == ClientFailure.Kind.NOT_ALLOWED ? detail : "";

@@ -47,16 +47,6 @@ public final class TlsTrouble {
         return failure instanceof SSLException || failure.getCause() instanceof SSLException;
     }
 
-    /** Whether the connection failed before a request was sent. */
-    public static boolean inHandshake(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof SSLHandshakeException) {
-                return true;
-            }
-        }
-        return Causes.oneLine(failure).toLowerCase(Locale.ROOT).contains(NO_TLS);
-    }
-
     private static boolean isAboutName(Throwable cause) {
         String message = String.valueOf(cause.getMessage());
         return message.startsWith("No subject alternative") || message.startsWith("No name matching");

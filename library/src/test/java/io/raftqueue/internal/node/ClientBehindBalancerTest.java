@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client that knows one address only, where a proxy answers by itself, loses answers, or chooses the node. */
 @Timeout(60)
@@ -87,6 +89,30 @@ class ClientBehindBalancerTest {
                 .isInstanceOf(OutcomeUnknownException.class)
                 .hasMessageContaining("no room");
         assertThat(stored()).containsExactly("a");
+    }
+
+    /** A balancer passed the request to a second node, which has no leader, after the first one had applied it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aWrongRefusalLosesNoLaterMessage(boolean firstCallerLeaves) {
+        var first = new CompletableFuture<CompletableFuture<Long>>();
+        try (var cutOff = new LoneNode();
+                HttpAdapter its =
+                        HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
+            cutOff.replica.leaderless(true);
+            balancer.rule = (connection, request) -> {
+                byte[] unused = pass(connection, request);
+                balancer.rule = this::pass;
+                if (firstCallerLeaves) {
+                    await().until(first.join()::isDone);
+                }
+                return Balancer.pass(its.address(), request);
+            };
+            first.complete((firstCallerLeaves ? queue.withTimeout(Duration.ofSeconds(1)) : queue).sendAsync("a"));
+            await().until(() -> !stored().isEmpty());
+            queue.send("b");
+        }
+        assertThat(stored()).containsExactly("a", "b");
     }
 
     private void limitRequestsTo(int bytes, Balancer.Rule others) {

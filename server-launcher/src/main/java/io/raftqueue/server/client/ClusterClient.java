@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
@@ -193,7 +194,7 @@ public final class ClusterClient {
          * @throws CommandFailure if no server gave an answer
          */
         public NodeClient.Answer answer() throws InterruptedException {
-            return send(NodeClient.Answer::of);
+            return send(NodeClient.Answer::of, refusal -> refusal);
         }
 
         /**
@@ -217,21 +218,18 @@ public final class ClusterClient {
          * @throws CommandFailure if it was refused, or no server gave an answer
          */
         public InputStream stream() throws InterruptedException {
-            return send(answer -> {
-                if (answer.status() >= 300) {
-                    throw refused(NodeClient.Answer.of(answer));
-                }
-                return answer;
+            return send(body -> body, refusal -> {
+                throw refused(refusal);
             });
         }
 
         /** A refusal as a failure of the command: one line, with what to do. */
         public CommandFailure refused(NodeClient.Answer answer) {
-            return RefusalText.of(server(), this.toString(), answer);
+            return RefusalText.of(server(), this.toString(), repeatable, answer);
         }
 
         /** An answer that ends while it is read is as none. */
-        private <T> T send(Reading<T> reading) throws InterruptedException {
+        private <T> T send(Reading<T> success, Function<NodeClient.Answer, T> refused) throws InterruptedException {
             long end = System.nanoTime() + patience.toNanos();
             long pause = FIRST_PAUSE_MILLIS;
             for (int tries = 1; ; tries++) {
@@ -242,16 +240,19 @@ public final class ClusterClient {
                     HttpAnswer answer =
                             node.send(server, new HttpRequest(method, path, headers, body.apply(doubts)), time);
                     began = true;
-                    boolean unknown = leavesOutcomeOpen(answer);
-                    doubts += unknown ? 1 : 0;
-                    // After 429 and 503 nothing was done, and another server, or the same one later, may do it.
-                    boolean another = unknown ? repeatable : answer.status() == 429 || answer.status() == 503;
-                    if (last || !another) {
-                        return reading.read(answer.withoutDeadline(SILENCE_MILLIS));
+                    if (answer.status() < 300) {
+                        return success.read(answer.withoutDeadline(SILENCE_MILLIS));
                     }
-                    answer.close();
+                    NodeClient.Answer refusal = NodeClient.Answer.of(answer);
+                    boolean unknown = refusal.leavesOutcomeOpen();
+                    doubts += unknown ? 1 : 0;
+                    // After a node's 429 or 503, another server may do it, or the same one later.
+                    boolean another = unknown ? repeatable : refusal.status() == 429 || refusal.status() == 503;
+                    if (last || !another) {
+                        return refused.apply(refusal);
+                    }
                 } catch (IOException e) {
-                    boolean doubtful = !nothingWasDone(e);
+                    boolean doubtful = !(e instanceof NotSentException);
                     doubts += doubtful ? 1 : 0;
                     String reason = began ? "it ended early: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
                     if (!repeatable && doubtful) {
@@ -269,19 +270,6 @@ public final class ClusterClient {
                     pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
                 }
             }
-        }
-
-        private boolean leavesOutcomeOpen(HttpAnswer answer) {
-            return switch (answer.status()) {
-                case 500, 504 -> true;
-                // That of a node refuses a join. That of a proxy says that its node is gone, perhaps with the request.
-                case 502 -> !"application/problem+json".equals(answer.header("Content-Type"));
-                default -> false;
-            };
-        }
-
-        private boolean nothingWasDone(IOException e) {
-            return e instanceof NotSentException || TlsTrouble.inHandshake(e);
         }
 
         @Override

@@ -8,6 +8,7 @@ import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
+import io.raftqueue.internal.httpclient.Refusals;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.TlsTrouble;
 import java.io.IOException;
@@ -53,6 +54,7 @@ public final class NodeClient {
         this.tls = tls;
     }
 
+    /** Not with the threads of the library: they would start the logging, which a command does without. */
     private static ScheduledExecutorService timer() {
         var timer = new ScheduledThreadPoolExecutor(1, task -> {
             var thread = new Thread(task, "request-deadlines");
@@ -95,6 +97,10 @@ public final class NodeClient {
         /** Whether a node did it. Another server may answer everything with 200 and a page. */
         boolean isSuccess() {
             return status < 300 && (body.isEmpty() || body.startsWith("{"));
+        }
+
+        boolean leavesOutcomeOpen() {
+            return Refusals.leavesOutcomeOpen(status, json().path("type").asText(""));
         }
 
         /** Whether the node hears only https at this port. */

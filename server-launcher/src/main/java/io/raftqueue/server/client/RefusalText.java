@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 final class RefusalText {
     private RefusalText() {}
 
-    static CommandFailure of(HostPort server, String request, NodeClient.Answer answer) {
+    static CommandFailure of(HostPort server, String request, boolean repeatable, NodeClient.Answer answer) {
         String detail = answer.detail().replaceAll("\\s*\\R\\s*", " ");
         if (answer.wantsHttps()) {
             return CommandFailure.runtime(server + " speaks https: add --ca=FILE, the ca.pem of its cluster, and"
@@ -15,8 +15,9 @@ final class RefusalText {
         }
         if (answer.problem() == null) {
             String answered = server + " answered " + request + " with " + detail;
+            String doubt = repeatable ? "" : "; it may have been done, so look before you repeat it";
             return answer.status() >= 502 && answer.status() <= 504
-                    ? CommandFailure.temporary(answered + ", as a proxy does: start the nodes behind it")
+                    ? CommandFailure.temporary(answered + ", as a proxy does: start the nodes behind it" + doubt)
                     : CommandFailure.runtime(answered + ": give --server the HTTP address of a RaftQueue node");
         }
         return switch (answer.status()) {

@@ -31,6 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Commands that meet a node that dies within its answer, a proxy whose node is gone, or a server that is no node. */
 @Timeout(60)
 class BadAnswersTest {
+    private static final String NO_LEADER = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
+
     private static RaftNode node;
     private static HttpAdapter http;
 
@@ -77,7 +79,7 @@ class BadAnswersTest {
 
     /** Who is told that nothing was sent sends it again. And "queue work" goes on only after what is temporary. */
     @ParameterizedTest
-    @CsvSource({"201, 9", "502, 0", "504, 0"})
+    @CsvSource({"201, 9", "502, 0", "503, 0", "504, 0"})
     void whatMayBeStoredIsInDoubtAndMayPass(int status, int missing) throws IOException {
         var sender = new BatchSender(new ClusterClient(List.of(server(status, "{", missing)), Login.NONE), "doubt");
 
@@ -95,6 +97,18 @@ class BadAnswersTest {
 
         assertThat(sent.err()).isEmpty();
         assertThat(sent.out()).startsWith("{\"id\":");
+    }
+
+    /** Envoy says 503 also when its node has got the request. A second purge would remove what was sent meanwhile. */
+    @Test
+    void aPurgeIsNotRepeatedAfterThe503OfAProxy() throws IOException {
+        queue(http.address(), "send", "kept", "x");
+        var client = new ClusterClient(
+                List.of(server(503, "reset", 0), HostPort.parse(http.address(), HostPort.Use.TO_REACH)), Login.NONE);
+
+        assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
+                .hasMessageContaining("may have been done");
+        assertThat(node.queueStats("kept").depth()).isEqualTo(1);
     }
 
     @Test
@@ -117,7 +131,7 @@ class BadAnswersTest {
     void aServerThatFailedAtTheLeaseIsNotAskedForTheAck() throws IOException {
         queue(http.address(), "send", "acked", "x");
 
-        Typed received = queue(server(503, "{}", 0) + "," + http.address(), "receive", "acked");
+        Typed received = queue(server(503, NO_LEADER, 0) + "," + http.address(), "receive", "acked");
 
         assertThat(received.out()).contains("\"payload\":\"x\"");
         assertThat(asked).as("a frozen one would be waited for again").hasValue(1);

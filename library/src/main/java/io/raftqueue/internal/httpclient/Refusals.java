@@ -1,0 +1,19 @@
+package io.raftqueue.internal.httpclient;
+
+/** What an error answer says about the request. */
+public final class Refusals {
+    private static final int SERVER_ERROR = 500;
+    private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
+
+    private Refusals() {}
+
+    /**
+     * Whether the request may have been applied. Only a node knows: a proxy also says 503 when it has passed the request on, and
+     * lost the answer.
+     *
+     * @param type of the problem in the body; empty if there is none
+     */
+    public static boolean leavesOutcomeOpen(int status, String type) {
+        return status >= SERVER_ERROR && !type.startsWith(NOT_APPLIED);
+    }
+}
