@@ -67,10 +67,7 @@ final class Dialer {
             downgrades.add("the connection to " + address + " is made without TLS: " + refusal, System.nanoTime());
         }
         opening.accept(open);
-        ByteBuffer greeting = ByteBuffer.wrap(Frames.greeting(start));
-        while (greeting.hasRemaining()) {
-            open.write(greeting);
-        }
+        open.write(ByteBuffer.wrap(Frames.greeting(start))); // all of it, as the channel still blocks
         return open;
     }
 

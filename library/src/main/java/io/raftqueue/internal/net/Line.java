@@ -2,7 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.internal.tls.TlsConnection;
 import java.io.IOException;
-import java.io.InputStream;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
@@ -19,21 +19,29 @@ record Line(SocketChannel channel, @Nullable TlsConnection tls, int formatLevel)
         return channel.isOpen();
     }
 
-    /** Writes some or all of the bytes. */
-    void write(ByteBuffer bytes) throws IOException {
-        if (tls == null) {
-            channel.write(bytes);
-        } else {
-            tls.write(bytes);
+    /** Writes what the connection takes. Returns whether that was all: if not, call it again with the same buffer. */
+    boolean write(ByteBuffer bytes) throws IOException {
+        if (tls != null) {
+            return tls.write(bytes);
+        }
+        channel.write(bytes);
+        return !bytes.hasRemaining();
+    }
+
+    /** Reads what has come over a channel that does not block: 0 bytes if nothing has, -1 at the end. */
+    int read(byte[] to) throws IOException {
+        try {
+            return tls == null ? channel.read(ByteBuffer.wrap(to)) : tls.input().read(to);
+        } catch (SocketTimeoutException nothing) {
+            return 0;
         }
     }
 
-    InputStream input() throws IOException {
-        return tls == null ? channel.socket().getInputStream() : tls.input();
-    }
-
-    /** Whether this member may be at the other end: without a certificate, it may be anybody. */
-    boolean leadsTo(@Nullable String member) {
-        return member == null || tls == null || tls.isOf(member);
+    /** Why this member is not at the other end; null if it may be. Without a certificate, it may be anybody. */
+    @Nullable
+    String whyNotTo(@Nullable String member) {
+        return member == null || tls == null || tls.isOf(member)
+                ? null
+                : "the certificate there is not that of " + member + ": " + tls.owner();
     }
 }

@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
@@ -21,13 +22,15 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A connection between two members within TLS. It differs from an SSLSocket where members need it: many records leave in
  * one system call, a read that times out loses nothing, the handshake ends in time, and closing never waits. One thread
- * may read while others write.
+ * may read while others write. After the handshake, the channel of its socket may be made non-blocking: then a read that would
+ * wait times out at once.
  */
 public final class TlsConnection implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsConnection.class);
@@ -46,6 +49,8 @@ public final class TlsConnection implements AutoCloseable {
     private final InputStream in;
     private final OutputStream out;
     private final ReentrantLock writing = new ReentrantLock();
+
+    /** Encrypted bytes that the connection has not taken yet. */
     private final ByteBuffer sent;
     /** Bytes of the connection that are not decrypted yet. Ready to be read, like {@link #decrypted}. */
     private final ByteBuffer received;
@@ -62,7 +67,7 @@ public final class TlsConnection implements AutoCloseable {
         this.out = socket.getOutputStream();
         this.record = engine.getSession().getPacketBufferSize();
         // Only those who connect send much. The others are many, and may be strangers.
-        this.sent = ByteBuffer.allocate(engine.getUseClientMode() ? GATHER + record : 2 * record);
+        this.sent = ByteBuffer.allocate(engine.getUseClientMode() ? GATHER + record : 2 * record).flip();
         this.received = ByteBuffer.allocate((engine.getUseClientMode() ? 2 : 4) * record)
                 .flip();
         this.decrypted = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize())
@@ -137,14 +142,24 @@ public final class TlsConnection implements AutoCloseable {
     private void fill() throws IOException {
         received.compact();
         try {
-            int came = in.read(received.array(), received.position(), received.remaining());
+            SocketChannel channel = nonBlocking();
+            int came = channel == null
+                    ? in.read(received.array(), received.position(), received.remaining())
+                    : channel.read(received.slice());
             if (came < 0) {
                 throw new EOFException("the other side ended the connection");
+            } else if (came == 0 && channel != null) {
+                throw new SocketTimeoutException("nothing has come");
             }
             received.position(received.position() + came);
         } finally {
             received.flip();
         }
+    }
+
+    private @Nullable SocketChannel nonBlocking() {
+        SocketChannel channel = socket.getChannel();
+        return channel == null || channel.isBlocking() ? null : channel;
     }
 
     X509Certificate[] chain() throws SSLPeerUnverifiedException {
@@ -192,22 +207,50 @@ public final class TlsConnection implements AutoCloseable {
         return !socket.isClosed();
     }
 
-    /** Writes all bytes. Blocks while the other side reads nothing; {@link #close} ends that. */
-    public void write(ByteBuffer bytes) throws IOException {
+    /**
+     * Writes the bytes. Blocks while the other side reads nothing; {@link #close} ends that.
+     *
+     * @return false if the channel does not block, and took only a part: call it again, even if no bytes remain
+     */
+    public boolean write(ByteBuffer bytes) throws IOException {
         writing.lock();
         try {
             do {
-                sent.clear();
-                do {
-                    if (engine.wrap(bytes, sent).getStatus() == Status.CLOSED && bytes.hasRemaining()) {
-                        throw new EOFException("the connection has ended");
-                    }
-                } while (bytes.hasRemaining() && sent.remaining() >= record);
-                out.write(sent.array(), 0, sent.position());
+                if (!flush()) {
+                    return false;
+                }
+                wrap(bytes);
             } while (bytes.hasRemaining());
+            return flush();
         } finally {
             writing.unlock();
         }
+    }
+
+    private void wrap(ByteBuffer bytes) throws IOException {
+        sent.clear();
+        try {
+            do {
+                if (engine.wrap(bytes, sent).getStatus() == Status.CLOSED && bytes.hasRemaining()) {
+                    throw new EOFException("the connection has ended");
+                }
+            } while (bytes.hasRemaining() && sent.remaining() >= record);
+        } finally {
+            sent.flip();
+        }
+    }
+
+    private boolean flush() throws IOException {
+        if (sent.hasRemaining()) {
+            SocketChannel channel = nonBlocking();
+            if (channel == null) {
+                int length = sent.limit();
+                out.write(sent.position(length).array(), 0, length);
+            } else {
+                channel.write(sent);
+            }
+        }
+        return !sent.hasRemaining();
     }
 
     /** What the other side sends. A SocketTimeoutException loses nothing. */

@@ -1,0 +1,91 @@
+package io.raftqueue.internal.net;
+
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.HeapShare;
+import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The frames that wait for one connection. It closes itself when none came for a minute. Thread-safe. */
+final class FrameQueue {
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** @param to the member for which it is; null if that may be anybody */
+    @SuppressWarnings("ArrayRecordComponent")
+    record Frame(byte[] payload, @Nullable String to) {}
+
+    private final long mostBytes;
+    private final ArrayDeque<Frame> frames = new ArrayDeque<>();
+    private final HeapShare heap = HeapBudget.ofThisProcess().share();
+    private long bytes;
+    private long addedAt = System.nanoTime();
+    private boolean closed;
+
+    /** @param mostBytes of all frames; an empty queue accepts one larger frame */
+    FrameQueue(long mostBytes) {
+        this.mostBytes = mostBytes;
+    }
+
+    /** False if it does not fit, or the queue is closed. */
+    synchronized boolean add(Frame frame) {
+        int more = frame.payload().length;
+        if (closed || (bytes > 0 && bytes + more > mostBytes)) {
+            return false;
+        }
+        frames.add(frame);
+        count(more);
+        addedAt = System.nanoTime();
+        notifyAll();
+        return true;
+    }
+
+    synchronized @Nullable Frame poll() {
+        Frame frame = frames.poll();
+        if (frame != null) {
+            count(-frame.payload().length);
+        }
+        return frame;
+    }
+
+    private void count(long more) {
+        bytes += more;
+        heap.add(more);
+    }
+
+    synchronized long bytes() {
+        return bytes;
+    }
+
+    synchronized boolean isEmpty() {
+        return frames.isEmpty();
+    }
+
+    /** Waits for a frame; false when the queue is closed. */
+    synchronized boolean await() throws InterruptedException {
+        while (isOpen() && frames.isEmpty()) {
+            TimeUnit.NANOSECONDS.timedWait(this, IDLE_NANOS - (System.nanoTime() - addedAt));
+        }
+        return !closed;
+    }
+
+    synchronized boolean isOpen() {
+        if (frames.isEmpty() && System.nanoTime() - addedAt >= IDLE_NANOS) {
+            close();
+        }
+        return !closed;
+    }
+
+    synchronized void clear() {
+        frames.clear();
+        count(-bytes);
+    }
+
+    synchronized void close() {
+        if (!closed) {
+            closed = true;
+            clear();
+            heap.close();
+            notifyAll();
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.raftqueue.internal.net;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One connection of a {@link PeerLink}, after its greeting. A sender writes small frames itself, as far as the connection takes
+ * them at once: waking another thread for it would make each commit wait twice. The link's thread writes the rest, and reads the
+ * pulses.
+ */
+final class OutboundConnection implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(OutboundConnection.class);
+
+    /** To copy and encrypt more takes a sender longer than to wake the link's thread. */
+    private static final int BY_SENDER_BYTES = 32 << 10;
+
+    private static final int CHECK_MILLIS = 250;
+
+    private final Line line;
+    private final FrameQueue queue;
+    private final Selector selector;
+    private final SelectionKey key;
+    private final byte[] came = new byte[64];
+    private int formatLevel;
+
+    // The lock guards the fields from here on. Nobody waits for the network while he has it.
+    private final ReentrantLock lock = new ReentrantLock();
+    private final FrameWriter writer;
+    private final Pulses pulses = new Pulses(System.nanoTime());
+    private @Nullable IOException failure;
+
+    /** @param buffer belongs to this connection until it is closed */
+    OutboundConnection(Line line, FrameQueue queue, ByteBuffer buffer) throws IOException {
+        this.line = line;
+        this.queue = queue;
+        this.formatLevel = line.formatLevel();
+        this.writer = new FrameWriter(line, queue, buffer);
+        this.selector = Selector.open();
+        try {
+            this.key = line.channel().configureBlocking(false).register(selector, SelectionKey.OP_READ);
+        } catch (IOException | RuntimeException e) {
+            selector.close();
+            throw e;
+        }
+    }
+
+    /** A frame was added to the queue. For any thread; never waits. */
+    void frameAdded() {
+        boolean written = false;
+        if (queue.bytes() <= BY_SENDER_BYTES && lock.tryLock()) {
+            try {
+                written = !writer.isBlocked() && write() && !writer.hasMore();
+            } finally {
+                lock.unlock();
+            }
+        }
+        if (!written) {
+            selector.wakeup();
+        }
+    }
+
+    /** A failure is kept for the link's thread. */
+    private boolean write() {
+        if (failure == null) {
+            try {
+                pulses.expect(System.nanoTime());
+                writer.write();
+            } catch (IOException e) {
+                failure = e;
+            } catch (RuntimeException | OutOfMemoryError e) {
+                failure = new IOException(e.toString(), e);
+            }
+        }
+        return failure == null;
+    }
+
+    /**
+     * Writes some of what waits, waits a moment for more, and reads the pulses. For the link's thread.
+     *
+     * @return false if the connection has ended while nothing waited for it
+     * @throws IOException if frames are lost with it
+     */
+    boolean serve() throws IOException {
+        boolean more;
+        boolean blocked;
+        lock.lock();
+        try {
+            more = writer.hasMore() && write() && writer.hasMore();
+            blocked = writer.isBlocked();
+            if (failure != null) {
+                throw failure;
+            }
+        } finally {
+            lock.unlock();
+        }
+        key.interestOps(more ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ);
+        selector.select(ready -> {}, CHECK_MILLIS);
+        String end = readPulses();
+        if (end != null && blocked) {
+            throw new IOException(end);
+        } else if (end != null) {
+            LOG.debug("{}: {}", line.channel(), end);
+        }
+        return end == null;
+    }
+
+    /** Returns why the connection has ended; null if it has not. */
+    private @Nullable String readPulses() {
+        boolean heard = false;
+        try {
+            for (int count = line.read(came); count != 0; count = line.read(came)) {
+                if (count < 0) {
+                    return "the other side ended the connection";
+                }
+                formatLevel = KeepAlive.level(came[count - 1]);
+                heard = true;
+            }
+        } catch (IOException e) {
+            return e.toString();
+        }
+        lock.lock();
+        try {
+            if (heard) {
+                pulses.came(System.nanoTime());
+            }
+            return pulses.areOverdue(System.nanoTime()) ? "the other side reads nothing any more" : null;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The level in the last pulse; 0 before the first. For the link's thread. */
+    int formatLevel() {
+        return formatLevel;
+    }
+
+    /** Why the last frame was left out; null if it was not. */
+    @Nullable
+    String misled() {
+        lock.lock();
+        try {
+            return writer.misled();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** From now on, no sender takes frames from the queue. */
+    @Override
+    public void close() throws IOException {
+        lock.lock();
+        try (selector) {
+            failure = new IOException("the connection is closed");
+            line.channel().close();
+        } finally {
+            lock.unlock();
+        }
+    }
+}
