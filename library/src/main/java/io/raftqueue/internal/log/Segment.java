@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
  * closed when idle, because a long backlog has thousands of them. It is deleted only when no thread reads it.
  */
 final class Segment {
-    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10);
+    /** Small, because Linux caches a file in pieces of the size that was written, and each append and fsync walks a whole one. */
+    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(32 << 10);
 
     private final DiskDirectory disk;
     final String name;
