@@ -30,6 +30,9 @@ final class InboundConnection {
     /** Null while it is not known, and for a connection without TLS. */
     volatile @Nullable TlsConnection tls;
 
+    /** Null until it is open. */
+    volatile @Nullable KeepAlive pulses;
+
     private volatile long start;
 
     InboundConnection(Socket socket) {
@@ -60,6 +63,12 @@ final class InboundConnection {
                     + " changes to TLS, its nodes may accept both (prefer)");
         }
         return new KeepAlive(in, socket.getOutputStream());
+    }
+
+    /** For how long no byte has come, not even of a large frame. */
+    long silentNanos(long now) {
+        KeepAlive reading = pulses;
+        return now - (reading == null ? heardAt : reading.pulsedAt());
     }
 
     void greeted(long process) {

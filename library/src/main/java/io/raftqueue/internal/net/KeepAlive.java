@@ -15,9 +15,12 @@ import java.util.concurrent.TimeUnit;
 final class KeepAlive extends FilterInputStream {
     static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /** The JDK keeps a buffer of this size outside the heap for each thread that has read a channel. */
+    static final int MOST_AT_ONCE = 128 << 10;
+
     private final OutputStream back;
     private boolean pulsed;
-    private long pulsedAt;
+    private volatile long pulsedAt = System.nanoTime();
 
     KeepAlive(InputStream in, OutputStream back) {
         super(in);
@@ -33,7 +36,7 @@ final class KeepAlive extends FilterInputStream {
 
     @Override
     public int read(byte[] bytes, int from, int length) throws IOException {
-        int got = in.read(bytes, from, length);
+        int got = in.read(bytes, from, Math.min(length, MOST_AT_ONCE));
         pulse(got > 0);
         return got;
     }
@@ -41,6 +44,11 @@ final class KeepAlive extends FilterInputStream {
     /** The level of commands that the sender of this pulse can read. */
     static int level(byte pulse) {
         return Math.max(CommandCodec.FIRST_LEVEL, pulse);
+    }
+
+    /** When bytes came last, to within {@link #PAUSE_NANOS}. */
+    long pulsedAt() {
+        return pulsedAt;
     }
 
     private void pulse(boolean came) throws IOException {

@@ -6,11 +6,13 @@ import io.raftqueue.internal.tls.TlsConnection;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +34,9 @@ public final class PeerPort {
     public static final int MAX_INBOUND = 64;
 
     /** A connection that is silent for this time is closed. Members send every second, or connect again. */
-    private static final int SILENCE_TIMEOUT_MS = 60_000;
+    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    private static final int SILENCE_CHECK_MS = 5_000;
     /** Longest pause within a frame, because its memory is already allocated. */
     private static final int FRAME_TIMEOUT_MS = 5_000;
 
@@ -62,8 +66,12 @@ public final class PeerPort {
         /** A greeting arrived. {@code start} is the random number of the process that sent it. */
         void greeted(HostPort source, long start);
 
-        /** A frame arrived. An IllegalArgumentException closes the connection. */
-        void received(HostPort source, byte[] frame);
+        /**
+         * A frame arrived. An IllegalArgumentException closes the connection.
+         *
+         * @param atLeisure whether the frame is small, and the last one that has come: then its thread has time
+         */
+        void received(HostPort source, byte[] frame, boolean atLeisure);
 
         /** Whether the process at the other end is a member's. */
         boolean isMember(HostPort source);
@@ -78,9 +86,10 @@ public final class PeerPort {
         this.tls = tls;
         this.listener = listener;
         this.starter = starter;
-        server = new ServerSocket();
+        server = ServerSocketChannel.open().socket(); // its sockets can block again after a read with a timeout
         try {
             server.setReuseAddress(true);
+            server.setSoTimeout(SILENCE_CHECK_MS);
             server.bind(at, MAX_INBOUND);
         } catch (IOException | RuntimeException e) {
             server.close();
@@ -95,13 +104,25 @@ public final class PeerPort {
     private void accept() {
         while (!closed) {
             try {
+                closeSilent(System.nanoTime());
                 admit(server.accept());
+            } catch (SocketTimeoutException nobody) {
+                // looks for silent ones again
             } catch (IOException | OutOfMemoryError e) {
                 if (!closed) {
                     refused.add("cannot accept a connection on raft port " + port + ": " + e, System.nanoTime());
                     // Mostly the process has no file descriptors or threads left, so the next try would fail at once.
                     LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
                 }
+            }
+        }
+    }
+
+    void closeSilent(long now) throws IOException {
+        for (InboundConnection connection : inbound) {
+            if (connection.silentNanos(now) >= SILENCE_NANOS) {
+                LOG.debug("connection from {} is silent", connection.socket.getRemoteSocketAddress());
+                connection.socket.close();
             }
         }
     }
@@ -132,21 +153,24 @@ public final class PeerPort {
             socket.setTcpNoDelay(true);
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
             KeepAlive pulses = connection.open(tls, GREETING_TIMEOUT_MS);
+            connection.pulses = pulses;
             TlsConnection secure = connection.tls;
             if (secure != null) {
                 listener.verified(source, secure);
             }
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
-            DataInputStream in = new DataInputStream(new BufferedInputStream(pulses, 128 << 10));
+            var buffer = new ReadBuffer(pulses);
+            DataInputStream in = new DataInputStream(buffer);
             long start = Frames.readGreeting(in);
             listener.greeted(source, start);
             connection.greeted(start);
             closeReplaced(connection);
-            socket.setSoTimeout(SILENCE_TIMEOUT_MS);
+            socket.setSoTimeout(0); // with a timeout, each read would take three system calls
             while (!closed) {
                 int length = Frames.readLength(in);
                 if (length <= FrameMemory.FREE) {
-                    listener.received(source, Frames.readPayload(in, length));
+                    byte[] frame = Frames.readPayload(in, length);
+                    listener.received(source, frame, connection.member && buffer.isEmpty());
                 } else {
                     readLarge(connection, source, in, length, pulses);
                 }
@@ -206,8 +230,8 @@ public final class PeerPort {
         try {
             connection.socket.setSoTimeout(FRAME_TIMEOUT_MS);
             byte[] frame = Frames.readPayload(in, length);
-            connection.socket.setSoTimeout(SILENCE_TIMEOUT_MS);
-            listener.received(source, frame);
+            connection.socket.setSoTimeout(0);
+            listener.received(source, frame, false);
         } finally {
             memory.giveBack(length, member);
         }
@@ -225,6 +249,17 @@ public final class PeerPort {
                 }
                 LockSupport.parkNanos(KNOWN_PAUSE_NANOS);
             }
+        }
+    }
+
+    private static final class ReadBuffer extends BufferedInputStream {
+        ReadBuffer(InputStream in) {
+            super(in, KeepAlive.MOST_AT_ONCE);
+        }
+
+        /** Unlike {@link #available}, without a system call. */
+        boolean isEmpty() {
+            return pos == count;
         }
     }
 

@@ -82,7 +82,7 @@ final class OldMembers implements PeerPort.Listener {
     }
 
     @Override
-    public void received(HostPort source, byte[] frame) {
+    public void received(HostPort source, byte[] frame, boolean atLeisure) {
         Envelope envelope = PeerCodec.decode(frame);
         if (envelope.message() instanceof HelloAnswer answer) {
             found.put(answer.asked(), new Found(envelope.sender(), answer, null));

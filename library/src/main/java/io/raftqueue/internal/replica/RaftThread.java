@@ -13,8 +13,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only thread that runs a {@link ReplicaCore}. Other threads hand it tasks, which it runs in batches. An exception
+ * The thread that runs a {@link ReplicaCore}. Other threads hand it tasks, which it runs in batches. An exception
  * ends it: the node has then failed, and sends nothing more.
+ *
+ * <p>While it sleeps, a thread that has read a message may stand in for it, for one batch. That saves each commit two thread
+ * switches. Batches never overlap, so to everything else a stand-in is the raft thread.
  *
  * <p>The bytes of waiting messages from peers are limited: above the limit the reading threads wait, so that TCP slows
  * the sender. {@link OpenCalls} limits the calls.
@@ -26,7 +29,20 @@ final class RaftThread {
 
     private record Work(Runnable task, Runnable whenDropped) {}
 
+    /** What it runs besides the tasks. */
+    interface Core {
+        void start(long now);
+
+        void tick(long now);
+
+        void endOfBatch(long now);
+
+        /** How long to wait for tasks before the next batch. */
+        long idleNanos();
+    }
+
     private final Consumer<Throwable> onFailure;
+    private LongConsumer afterBatch = now -> {};
     private volatile @Nullable Thread thread;
     private volatile boolean stopping;
 
@@ -38,15 +54,26 @@ final class RaftThread {
     private long peerBytes;
     private boolean ended;
 
+    /** The core while the thread sleeps, and nobody stands in. */
+    private @Nullable Core idle;
+
+    private long wakeAt;
+
+    /** Of the batch of a stand-in. */
+    private @Nullable Throwable failure;
+
+    /** Belongs to whoever runs the batch. */
+    private long tickedAt;
+
     /** @param onFailure called once, on the raft thread, which then ends */
     RaftThread(Consumer<Throwable> onFailure) {
         this.onFailure = onFailure;
     }
 
-    /** @param afterBatch called on the raft thread after each batch of work, with the time */
-    void start(ReplicaCore core, LongConsumer afterBatch) {
-        Thread raft = DaemonThreads.named("raftqueue-raft-" + core.world.self().name())
-                .newThread(() -> run(core, afterBatch));
+    /** @param afterEach called after each batch, with the time */
+    void start(String node, Core core, LongConsumer afterEach) {
+        afterBatch = afterEach;
+        Thread raft = DaemonThreads.named("raftqueue-raft-" + node).newThread(() -> run(core));
         thread = raft;
         raft.start();
     }
@@ -82,7 +109,7 @@ final class RaftThread {
         try {
             if (!ended) {
                 waiting.add(new Work(task, whenDropped));
-                if (waiting.size() == 1) {
+                if (waiting.size() == 1 && idle != null) {
                     taskAdded.signal();
                 }
                 return;
@@ -93,43 +120,72 @@ final class RaftThread {
         whenDropped.run();
     }
 
-    /** As {@link #execute}, for a peer's message: blocks while too many bytes from peers wait. */
-    void executeForPeer(Runnable task, int bytes) {
+    /**
+     * As {@link #execute}, for a peer's message: blocks while too many bytes from peers wait.
+     *
+     * @param mayStandIn whether the caller has nothing else to do, also if the batch waits for the disk
+     */
+    void executeForPeer(Runnable task, int bytes, boolean mayStandIn) {
+        Core core;
         lock.lock();
         try {
             while (peerBytes > MAX_PEER_BYTES && !ended) {
                 drained.await();
             }
-            peerBytes += bytes;
-            execute(task, () -> {});
+            core = idle;
+            if (core == null || !mayStandIn || failure != null || !waiting.isEmpty()) {
+                peerBytes += bytes;
+                execute(task, () -> {});
+                return;
+            }
+            idle = null;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+            return;
+        } finally {
+            lock.unlock();
+        }
+        standIn(core, task);
+    }
+
+    private void standIn(Core core, Runnable task) {
+        Throwable failed = null;
+        long next = System.nanoTime();
+        try {
+            task.run();
+            next = endBatch(core);
+        } catch (Throwable e) {
+            failed = e;
+        }
+        lock.lock();
+        try {
+            idle = core;
+            failure = failed;
+            if (!waiting.isEmpty() || next - wakeAt < 0 || System.nanoTime() - wakeAt >= 0) {
+                taskAdded.signal();
+            }
+            wakeAt = next;
         } finally {
             lock.unlock();
         }
     }
 
-    private void run(ReplicaCore raft, LongConsumer afterBatch) {
+    private void run(Core core) {
         Iterator<Work> work = Collections.emptyIterator();
         try {
-            raft.start(System.nanoTime());
-            long ticked = System.nanoTime();
+            core.start(System.nanoTime());
+            tickedAt = System.nanoTime();
+            long next = tickedAt;
             while (!stopping) {
-                work = take(Math.min(TICK_NANOS, raft.idleNanos())).iterator();
+                work = take(core, next).iterator();
                 while (work.hasNext()) {
                     work.next().task().run();
                 }
-                long now = System.nanoTime();
-                if (now - ticked >= TICK_NANOS) {
-                    ticked = now;
-                    raft.tick(now);
-                }
-                raft.endOfBatch(now);
-                afterBatch.accept(now);
+                next = endBatch(core);
             }
-        } catch (Throwable failure) {
+        } catch (Throwable e) {
             // From here on this node appends, acknowledges, votes and applies nothing.
-            onFailure.accept(failure);
+            onFailure.accept(e);
         } finally {
             List<Work> left = end();
             work.forEachRemaining(w -> w.whenDropped().run());
@@ -137,13 +193,42 @@ final class RaftThread {
         }
     }
 
-    /** All waiting tasks, after at most {@code maxNanos}; valid until the next call. */
-    private List<Work> take(long maxNanos) throws InterruptedException {
+    /** Returns when the next batch is due, even without tasks. */
+    private long endBatch(Core core) {
+        long now = System.nanoTime();
+        if (now - tickedAt >= TICK_NANOS) {
+            tickedAt = now;
+            core.tick(now);
+        }
+        core.endOfBatch(now);
+        afterBatch.accept(now);
+        return System.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());
+    }
+
+    /**
+     * Sleeps until there are tasks, or a batch is due. Returns all of them; the list is valid until the next call.
+     *
+     * @throws Throwable what the batch of a stand-in has thrown
+     */
+    private List<Work> take(Core core, long due) throws Throwable {
         lock.lock();
         try {
-            long nanos = maxNanos;
-            while (waiting.isEmpty() && nanos > 0) {
-                nanos = taskAdded.awaitNanos(nanos);
+            idle = core;
+            wakeAt = due;
+            try {
+                for (long left = due - System.nanoTime(); left > 0 && waiting.isEmpty(); ) {
+                    long unused = taskAdded.awaitNanos(left);
+                    left = wakeAt - System.nanoTime();
+                }
+            } finally {
+                while (idle == null) {
+                    wakeAt = System.nanoTime(); // so the stand-in wakes it
+                    taskAdded.awaitUninterruptibly();
+                }
+                idle = null;
+            }
+            if (failure != null) {
+                throw failure;
             }
             List<Work> taken = waiting;
             spare.clear();

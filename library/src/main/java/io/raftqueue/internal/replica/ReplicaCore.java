@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member: consensus, log, state, sessions and membership, without a clock, thread or socket of its own. One thread
- * runs it: that thread passes in messages ({@link #receive}), commands and {@link #tick}s, then calls
+ * at a time runs it: that thread passes in messages ({@link #receive}), commands and {@link #tick}s, then calls
  * {@link #endOfBatch} once, which appends, sends, calls fsync, commits, applies and answers.
  *
  * <p>An exception from here means that the node must stop: the caller marks it as failed before it sends or answers
  * anything more.
  */
-final class ReplicaCore implements ConsensusListener, Membership.Replica {
+final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftThread.Core {
     /** Creates the consensus. Tests leave out one rule of Raft at a time, to prove that each is needed. */
     interface Rulebook {
         Consensus consensus(
@@ -122,7 +122,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
     }
 
     /** Loads the newest snapshot and begins. */
-    void start(long time) {
+    @Override
+    public void start(long time) {
         now = time;
         SnapshotPoint point = null;
         StoredSnapshot snapshot = log.snapshot();
@@ -161,7 +162,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
         consensus.peerUnreachable(peer, time);
     }
 
-    void tick(long time) {
+    @Override
+    public void tick(long time) {
         now = time;
         consensus.tick(time);
         membership.tick(time);
@@ -194,7 +196,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
     }
 
     /** Processes everything that was passed in since the last call. */
-    void endOfBatch(long time) {
+    @Override
+    public void endOfBatch(long time) {
         now = time;
         actOnConsensus();
         session.pump(time);
@@ -300,7 +303,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica {
     }
 
     /** How long to wait for new work before the next call of {@link #endOfBatch}. */
-    long idleNanos() {
+    @Override
+    public long idleNanos() {
         if (behind() || consensus.awaitsFlush()) { // applying proposes the batches that waited for it
             return 0;
         }

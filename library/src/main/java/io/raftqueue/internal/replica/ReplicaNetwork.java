@@ -139,7 +139,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     }
 
     @Override
-    public void received(HostPort source, byte[] frame) {
+    public void received(HostPort source, byte[] frame, boolean atLeisure) {
         Envelope envelope = PeerCodec.decode(frame);
         TlsConnection by = verified.get(source);
         if (by != null) {
@@ -150,9 +150,9 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         }
         Verdict verdict = speaks(source, envelope.sender());
         if (verdict == Verdict.HEAR) {
-            thread.executeForPeer(() -> core().receive(envelope, System.nanoTime()), frame.length);
+            thread.executeForPeer(() -> core().receive(envelope, System.nanoTime()), frame.length, atLeisure);
         } else if (verdict == Verdict.REFUSE) {
-            thread.executeForPeer(() -> core().refuseSecondProcess(envelope, System.nanoTime()), frame.length);
+            thread.executeForPeer(() -> core().refuseSecondProcess(envelope, System.nanoTime()), frame.length, false);
         }
     }
 

@@ -193,7 +193,7 @@ final class ReplicaStack implements RaftChannel.Node {
 
     @Override
     public void start() {
-        raft.start(core, afterBatch);
+        raft.start(core.world.self().name(), core, afterBatch);
     }
 
     @Override

@@ -25,7 +25,7 @@
  * <p>{@code StoppedReplica} reads what a stopped replica would have; {@code Recovery} lets it go on alone, after
  * {@code OldMembers} has asked who is left.
  *
- * <p>The raft thread ({@code RaftThread}) owns everything in {@code ReplicaCore}; other threads read {@code OpenCalls}
+ * <p>The raft thread ({@code RaftThread}), or whoever stands in for it, owns everything in {@code ReplicaCore}; other threads read {@code OpenCalls}
  * and {@code PublishedStatus}. Invariants: only what is committed and applied is answered, and a caller is told "not
  * applied" only when that is certain. {@code ClientSessionTest} and {@code OpenCallsTest} check this for one caller,
  * {@code NodeSimulationTest} for clusters under faults of every kind.

@@ -7,7 +7,11 @@ import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.simulation.FreePorts;
 import java.io.DataInputStream;
+import io.raftqueue.internal.queue.CommandCodec;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -36,11 +40,12 @@ class PeerConnectionsTest {
     private final AtomicInteger refusals = new AtomicInteger();
     private volatile int threadsLacking;
     private PeerConnections connections;
+    private PeerPort.Listener listener;
     private int port;
 
     @BeforeEach
     void open() throws Exception {
-        var listener = new PeerPort.Listener() {
+        listener = new PeerPort.Listener() {
             @Override
             public void greeted(HostPort source, long start) {
                 greeted.add(start);
@@ -48,7 +53,7 @@ class PeerConnectionsTest {
             }
 
             @Override
-            public void received(HostPort source, byte[] frame) {
+            public void received(HostPort source, byte[] frame, boolean atLeisure) {
                 received.incrementAndGet();
             }
 
@@ -99,6 +104,34 @@ class PeerConnectionsTest {
                 assertThat(ended(refused)).isTrue();
             }
         }
+    }
+
+    @Test
+    void aConnectionThatIsSilentForAMinuteIsClosed() throws IOException {
+        int other = FreePorts.one();
+        var peers = new PeerPort(new InetSocketAddress("localhost", other), null, listener, Thread::start);
+        peers.open();
+        try (var silent = new Socket("localhost", other)) {
+            long before = System.nanoTime();
+            silent.getOutputStream().write(Frames.greeting(MEMBER));
+            await().until(() -> greeted.contains(MEMBER));
+            peers.closeSilent(before + TimeUnit.SECONDS.toNanos(59));
+            silent.getOutputStream()
+                    .write(frame());
+            await().until(() -> received.get() == 1);
+
+            peers.closeSilent(System.nanoTime() + TimeUnit.SECONDS.toNanos(61));
+
+            assertThat(silent.getInputStream().readAllBytes()).as("only pulses").containsOnly(CommandCodec.LEVEL);
+        } finally {
+            peers.close();
+        }
+    }
+
+    private static byte[] frame() {
+        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + 1);
+        Frames.writeHeader(frame, new byte[1]);
+        return frame.array();
     }
 
     private static boolean ended(Socket socket) throws IOException {

@@ -1,0 +1,142 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A thread that stands in for the raft thread must not be told from it. */
+@Timeout(120)
+class RaftThreadTest implements RaftThread.Core {
+    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final RaftThread raft = new RaftThread(failure::complete);
+    private final AtomicInteger inside = new AtomicInteger();
+    private final AtomicInteger overlaps = new AtomicInteger();
+    private final AtomicInteger batches = new AtomicInteger();
+    private final AtomicInteger ticks = new AtomicInteger();
+
+    @BeforeEach
+    void start() {
+        raft.start("node", this, now -> {});
+    }
+
+    @AfterEach
+    void stop() {
+        raft.stop();
+    }
+
+    @Override
+    public void start(long now) {}
+
+    @Override
+    public void tick(long now) {
+        alone(ticks::incrementAndGet);
+    }
+
+    @Override
+    public void endOfBatch(long now) {
+        alone(batches::incrementAndGet);
+    }
+
+    @Override
+    public long idleNanos() {
+        return batches.get() % 3 * 20_000L;
+    }
+
+    private void alone(Runnable work) {
+        overlaps.addAndGet(inside.getAndIncrement());
+        Thread.yield();
+        work.run();
+        inside.decrementAndGet();
+    }
+
+    /** Tries until the raft thread sleeps. */
+    private void asStandIn(Runnable task) {
+        Thread caller = Thread.currentThread();
+        var ran = new AtomicBoolean();
+        while (!ran.get()) {
+            var done = new CompletableFuture<Void>();
+            raft.executeForPeer(
+                    () -> {
+                        done.complete(null);
+                        if (Thread.currentThread() == caller) {
+                            ran.set(true);
+                            task.run();
+                        }
+                    },
+                    1,
+                    true);
+            done.join();
+        }
+    }
+
+    @Test
+    void batchesNeverOverlapAndEachReaderKeepsItsOrder() {
+        List<Integer> all = IntStream.range(0, 3_000).boxed().toList();
+        List<List<Integer>> seen = List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        seen.stream()
+                .map(ofReader -> CompletableFuture.runAsync(
+                        () -> all.forEach(i -> {
+                            raft.executeForPeer(() -> alone(() -> ofReader.add(i)), 1, i % 5 != 0);
+                            if (i % 50 == 0) {
+                                asStandIn(() -> alone(() -> {}));
+                            }
+                        }),
+                        task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        asStandIn(() -> {});
+
+        assertThat(overlaps).hasValue(0);
+        assertThat(seen).containsOnly(all);
+    }
+
+    @Test
+    void theThreadGoesOnAfterAStandInThatTookLongerThanItsSleep() {
+        asStandIn(() -> await().pollDelay(Duration.ofMillis(50)).until(() -> true));
+        int before = ticks.get();
+
+        await().until(() -> ticks.get() > before + 1);
+    }
+
+    @Test
+    void afterAFailureOfAStandInNothingRuns() {
+        var broken = new IllegalStateException("the disk");
+        var before = new AtomicInteger();
+        var ran = new AtomicBoolean();
+        asStandIn(() -> {
+            before.set(batches.get());
+            throw broken;
+        });
+        raft.executeForPeer(() -> ran.set(true), 1, true);
+
+        assertThat(failure.join()).isSameAs(broken);
+        assertThat(ran).isFalse();
+        assertThat(batches).hasValue(before.get());
+    }
+
+    /** Whoever stops it closes the log next. */
+    @Test
+    void stopWaitsForAStandIn() throws InterruptedException {
+        var stopper = new Thread(raft::stop);
+        var waited = new AtomicBoolean();
+        asStandIn(() -> {
+            stopper.start();
+            await().during(Duration.ofMillis(200)).until(stopper::isAlive);
+            waited.set(true);
+        });
+        stopper.join();
+
+        assertThat(waited).isTrue();
+    }
+}
