@@ -48,14 +48,15 @@
     <!-- Each kind of build keeps its own classes, so that a quick one never hides what a full one would refuse. -->
     <classes.directory>${project.build.directory}</classes.directory>
 
-    <!-- Groups that mvn verify leaves out; -Dgroups=campaign runs one alone. In .ci/run are campaign (rounds of random
-         faults, load, mutants), machine (cut networks, broken disks, power cuts), stock (the released jgroups-raft beside ours)
-         and fuzz. Only by name run benchmark and heavy (by the clock of a machine that has nothing else to do). -->
-    <excludedGroups>campaign,machine,stock,fuzz,heavy,benchmark</excludedGroups>
+    <!-- Groups that mvn verify leaves out; -Dgroups=campaign runs one alone. In .ci/run are slow (ordinary tests of more
+         than four seconds), campaign (rounds of random faults, load, mutants), machine (cut networks, broken disks, power cuts),
+         stock (the released jgroups-raft beside ours) and fuzz.
+         Only by name run benchmark and heavy (by the clock of a machine that has nothing else to do). -->
+    <excludedGroups>slow,campaign,machine,stock,fuzz,heavy,benchmark</excludedGroups>
 
-    <!-- JVMs that share the test classes. On two cores it is three, because most tests wait for clusters, disks and deadlines
+    <!-- JVMs that share the test classes. On two cores it is four, because most tests wait for clusters, disks and deadlines
          longer than they compute. -->
-    <test.forks>3</test.forks>
+    <test.forks>4</test.forks>
     <!-- The same order on every machine. It ends with short classes, so that no JVM is left alone with a long one. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <failsafe.runOrder>alphabetical</failsafe.runOrder>

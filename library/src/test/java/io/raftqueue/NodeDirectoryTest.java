@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ class NodeDirectoryTest {
     }
 
     @Test
+    @Tag("slow")
     void messagesOfAllStatesAreReadAsTheyAre() throws Exception {
         try (RaftNode node = started();
                 RaftQueue<String> orders = node.queue("orders", String.class)) {

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -115,6 +116,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Tag("slow")
     void workersThatAreKilledLoseNoOrder() throws Exception {
         List<String> orders = sendOrders();
         for (int i = 0; i < 2; i++) {

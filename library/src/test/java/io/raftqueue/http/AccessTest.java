@@ -26,6 +26,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -219,6 +220,7 @@ class AccessTest {
 
     /** The message that is sent while the token is taken away goes to somebody else. */
     @Test
+    @Tag("slow")
     void aTokenThatIsTakenAwayEndsItsWait() throws Exception {
         String worker = token("worker", "receive");
         String other = token("other", "receive");

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,6 +129,7 @@ class GoneClientsTest {
     }
 
     @Test
+    @Tag("slow")
     void aPurgeThatCouldNotBeginInItsTimeIsNotBegunLater() throws IOException {
         List<RawHttp> clients = new ArrayList<>();
         try {

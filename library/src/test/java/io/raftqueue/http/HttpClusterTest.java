@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +86,7 @@ class HttpClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void aMessageThatComesWhileAWaitersNodeClosesHttpIsNeitherLostNorDeniedFalsely() throws Exception {
         long seed = System.nanoTime();
         var random = new Random(seed);
@@ -145,6 +147,7 @@ class HttpClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void joiningTwiceIsFineAndWrongJoinsChangeNothing() throws IOException {
         startCluster();
         String members = get(0, "/members").text().replaceAll("\"(lag|lastContact)\":[^,}]+", "");

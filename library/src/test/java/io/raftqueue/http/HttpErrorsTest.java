@@ -22,6 +22,7 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -85,6 +86,7 @@ class HttpErrorsTest {
     }
 
     @Test
+    @Tag("slow")
     void aNodeThatSaysNothingAtAllIsGivenUpAsUnknown() throws IOException {
         node.fallSilent();
         long begun = System.nanoTime();

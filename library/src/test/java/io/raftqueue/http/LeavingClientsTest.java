@@ -214,6 +214,7 @@ class LeavingClientsTest {
     }
 
     @Test
+    @Tag("slow")
     void whileTheNodeWritesItsAnswer() throws IOException {
         standalone(Duration.ofMillis(100));
         List<String> large =

@@ -13,11 +13,11 @@ import java.util.stream.IntStream;
  * there, or while that one is being started again.
  */
 public final class FreePorts {
-    /** The JVMs in which one build runs tests count from 1. Three of them have ports of their own. */
+    /** The JVMs in which one build runs tests count from 1. Four of them have ports of their own. */
     private static final int FORK = Integer.getInteger("test.fork", 1);
 
-    private static final int COUNT = 7_300;
-    private static final int FIRST = 10_000 + (FORK - 1) % 3 * COUNT;
+    private static final int COUNT = 5_500;
+    private static final int FIRST = 10_000 + (FORK - 1) % 4 * COUNT;
 
     /** Where this JVM begins, so that those of two builds seldom meet. */
     private static int next = ThreadLocalRandom.current().nextInt(COUNT);

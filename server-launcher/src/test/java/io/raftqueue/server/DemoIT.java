@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -28,6 +29,7 @@ class DemoIT {
     }
 
     @Test
+    @Tag("slow")
     void goesOnUntilCtrlC() throws Exception {
         NodeProcess demo = processes.start("demo");
         demo.awaitLine("The nodes go on until Ctrl-C.*");

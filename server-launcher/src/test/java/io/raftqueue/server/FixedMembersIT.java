@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -42,6 +43,7 @@ class FixedMembersIT {
     }
 
     @Test
+    @Tag("slow")
     void theSameLinesBringThemBack() throws Exception {
         List<String> sent = send();
         for (int i = 0; i < 3; i++) {
@@ -56,6 +58,7 @@ class FixedMembersIT {
     }
 
     @Test
+    @Tag("slow")
     void aLostDirectoryComesBackByTheSameLine() throws Exception {
         List<String> sent = send();
         String id = cluster.node(0).stat("cluster");

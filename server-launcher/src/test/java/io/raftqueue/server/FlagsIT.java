@@ -22,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -45,6 +46,7 @@ class FlagsIT {
     private record Ended(int exitCode, List<String> out, List<String> err) {}
 
     @Test
+    @Tag("slow")
     void everyRowEndsWithItsExitCodeAndSaysWhy() throws Exception {
         HttpServer alien = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         alien.start();

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,7 @@ class JoinThroughTest {
 
     /** On the way to TLS, a node tries both. The other one was only late, and wants TLS already. */
     @Test
+    @Tag("slow")
     void isNotTurnedAwayBecauseItAlsoTriedWithoutTls() throws Exception {
         var shop = new TestAuthority("shop");
         var own = new HostPort("localhost", FreePorts.one());

@@ -27,6 +27,7 @@ class MainIT {
     }
 
     @Test
+    @Tag("slow")
     void takesItsUsersLogbackConfiguration() throws Exception {
         Files.writeString(processes.directory().resolve("logback.xml"), """
                 <configuration>
@@ -39,6 +40,7 @@ class MainIT {
     }
 
     @Test
+    @Tag("slow")
     void saysThatALogbackConfigurationIsMissing() {
         NodeProcess node = startWithLogback("logbak.xml").awaitLine("node01 is leader of cluster .*");
 

@@ -29,6 +29,9 @@ public final class NodeProcess implements AutoCloseable {
     /** What takes a second or two elsewhere can take this long on a machine that has much else to do. */
     public static final Duration SOON = Duration.ofSeconds(90);
 
+    static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
     /** Nodes say this of others, or of their disk, where the machine stands still for some seconds. */
     private static final Pattern OF_A_SLOW_MACHINE = Pattern.compile(
             ".* (does not hear|hears|does not serve|serves again|has seen no leader|nearly full|has room again|still not closed).*");
@@ -70,11 +73,10 @@ public final class NodeProcess implements AutoCloseable {
 
     public static NodeProcess start(Path workingDirectory, String commandLine, Launch launch) {
         var command = new ArrayList<>(launch.prefix());
-        command.addAll(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Xshare:auto",
-                "-Xmx256m"));
+        command.addAll(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-Xmx256m"));
+        if (launch.program().equals(Launch.plain().program())) {
+            command.addAll(StoredClasses.FLAGS);
+        }
         command.addAll(launch.jvmFlags());
         command.addAll(launch.program());
         if (!commandLine.isBlank()) {

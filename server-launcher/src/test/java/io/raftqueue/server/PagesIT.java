@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -77,6 +78,7 @@ class PagesIT {
     }
 
     @Test
+    @Tag("slow")
     void everyCommandDoesWhatThePagesShow() throws Exception {
         Path jar = Files.createDirectories(folder.resolve("server-launcher/target"))
                 .resolve("queue.jar");

@@ -22,6 +22,7 @@ import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 import javax.net.ssl.SSLContext;
 import javax.rmi.ssl.SslRMIClientSocketFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -50,6 +51,7 @@ class RemoteJmxIT {
     }
 
     @Test
+    @Tag("slow")
     void showsWhatRolesAllowAndRunsNoCode() throws Exception {
         printed("certs -cluster=shop node01=localhost");
         String ops = printed("token ops admin");

@@ -42,6 +42,7 @@ class ScriptIT {
     }
 
     @Test
+    @Tag("slow")
     void runsTheJarFromAnyFolderAndThroughLinks() throws Exception {
         Path link = Files.createSymbolicLink(elsewhere.resolve("link"), SCRIPT);
         Path second = Files.createSymbolicLink(elsewhere.resolve("queue"), Path.of("link"));

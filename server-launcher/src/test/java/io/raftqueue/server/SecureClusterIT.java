@@ -73,6 +73,7 @@ class SecureClusterIT {
     }
 
     @Test
+    @Tag("slow")
     void clientsNeedTlsAndATokenWithTheRole() throws Exception {
         String shop = token("shop send");
         String worker = token("worker receive");

@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -12,6 +13,7 @@ class ShutdownIT {
     final Processes processes = new Processes();
 
     @Test
+    @Tag("slow")
     void aLeaderHandsOverSoThatSendsGoOnAtOnce() throws Exception {
         var cluster = new SeedCluster(processes).startAll();
         int leader = cluster.leader();
@@ -28,6 +30,7 @@ class ShutdownIT {
     }
 
     @Test
+    @Tag("slow")
     void ctrlCEndsALoneNodeAndAWaitingOne() throws Exception {
         NodeProcess alone =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
@@ -42,6 +45,7 @@ class ShutdownIT {
     }
 
     @Test
+    @Tag("slow")
     void aReceiverThatWaitsIsAnsweredBeforeTheNodeGoes() throws Exception {
         NodeProcess node =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -27,6 +28,7 @@ class SlowReadersIT {
     final Processes processes = new Processes();
 
     @Test
+    @Tag("slow")
     void takeNeitherTheMemoryNorTheMessages() throws Exception {
         int http = processes.freePort();
         NodeProcess node = processes.start(

@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -12,6 +13,7 @@ class StatusIT {
 
     /** The removed one still knows who leads, and that is no help to whoever asks it for messages. */
     @Test
+    @Tag("slow")
     void printsTheMembersAsATableAndThatTheOneThatWasRemovedDoesNotServe() throws Exception {
         var cluster = new SeedCluster(processes).startAll();
 
@@ -53,6 +55,7 @@ class StatusIT {
     }
 
     @Test
+    @Tag("slow")
     void aNodeThatWaitsForTheOthersNamesThem() throws Exception {
         int other = processes.freePort();
         processes

@@ -67,7 +67,8 @@ public final class TlsConnection implements AutoCloseable {
         this.out = socket.getOutputStream();
         this.record = engine.getSession().getPacketBufferSize();
         // Only those who connect send much. The others are many, and may be strangers.
-        this.sent = ByteBuffer.allocate(engine.getUseClientMode() ? GATHER + record : 2 * record).flip();
+        this.sent = ByteBuffer.allocate(engine.getUseClientMode() ? GATHER + record : 2 * record)
+                .flip();
         this.received = ByteBuffer.allocate((engine.getUseClientMode() ? 2 : 4) * record)
                 .flip();
         this.decrypted = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize())

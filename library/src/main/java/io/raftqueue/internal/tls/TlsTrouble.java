@@ -6,7 +6,6 @@ import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLHandshakeException;
 
 /** Says in plain words why a server was not reached by https, and what to do. */
 public final class TlsTrouble {

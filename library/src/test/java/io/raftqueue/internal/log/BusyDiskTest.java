@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,6 +27,7 @@ class BusyDiskTest {
     private static final int SCHEDULES = Integer.getInteger("busydisk.schedules", 60);
 
     @Test
+    @Tag("slow")
     void everyOwnerFindsWhatTheLastOneLeft() {
         int interrupted = 0;
         for (long seed = 1; seed <= SCHEDULES; seed++) {

@@ -6,6 +6,7 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,6 +20,7 @@ class RestartRestsOnDiskTest {
 
     /** Sends, takes, snapshots, reclaims: killed anywhere, started, cut off a few operations later. */
     @Test
+    @Tag("slow")
     void aPowerCutDuringTheStartAfterAKillLosesNothing() {
         for (long seed = 1; seed <= 3; seed++) {
             SimulatedDisk whole = new SimulatedDisk();

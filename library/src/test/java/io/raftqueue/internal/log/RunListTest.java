@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The compact list answers as a plain map would, whatever the traffic looks like, and stays small. */
@@ -47,6 +48,7 @@ class RunListTest {
     }
 
     @Test
+    @Tag("slow")
     void findsWhatAMapFinds() {
         for (long seed = 1; seed <= 20; seed++) {
             Random random = new Random(seed);

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member that lags gets the newest snapshot with all bodies, piece by piece, and installs it at once or not at all. */
@@ -370,6 +371,7 @@ class SnapshotTransferTest {
 
     /** An fsync that found no room has lost what was written, and the next one would succeed without it. */
     @Test
+    @Tag("slow")
     void aDeviceThatIsFullBetweenTwoFilesDelaysTheTransferOnly() {
         QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
         for (int i = 0; i < 70; i++) {

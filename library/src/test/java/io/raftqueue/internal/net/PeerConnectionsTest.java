@@ -3,16 +3,14 @@ package io.raftqueue.internal.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.simulation.FreePorts;
 import java.io.DataInputStream;
-import io.raftqueue.internal.queue.CommandCodec;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -22,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -116,8 +115,7 @@ class PeerConnectionsTest {
             silent.getOutputStream().write(Frames.greeting(MEMBER));
             await().until(() -> greeted.contains(MEMBER));
             peers.closeSilent(before + TimeUnit.SECONDS.toNanos(59));
-            silent.getOutputStream()
-                    .write(frame());
+            silent.getOutputStream().write(frame());
             await().until(() -> received.get() == 1);
 
             peers.closeSilent(System.nanoTime() + TimeUnit.SECONDS.toNanos(61));

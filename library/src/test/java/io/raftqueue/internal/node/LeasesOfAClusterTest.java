@@ -22,6 +22,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +52,7 @@ class LeasesOfAClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void workersThatWaitWriteNothing() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).send("first");
@@ -68,6 +70,7 @@ class LeasesOfAClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void whatManyWorkersExtendTravelsTogether() throws Exception {
         int workers = 30;
         Duration lease = Duration.ofSeconds(2);
@@ -116,6 +119,7 @@ class LeasesOfAClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void eachMessageIsDoneOnceThoughANodeDiesWithItsWorkers() throws Exception {
         int messages = 2_000;
         Map<String, Integer> handled = new ConcurrentHashMap<>();

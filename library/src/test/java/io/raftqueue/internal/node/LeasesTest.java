@@ -37,6 +37,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -126,6 +127,7 @@ class LeasesTest {
 
     /** Some were changed, so nobody may be told that nothing was. */
     @Test
+    @Tag("slow")
     void whoChangedOnlySomeDeadLettersIsToldHowMany() {
         queue.configure(settings -> settings.timeToLive(Duration.ofSeconds(1)).keepExpired(true));
         queue.sendAll(Collections.nCopies(21_000, ""));

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,6 +83,7 @@ class RestoredBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void whatIsSentToARestoredClusterIsStored() throws Exception {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
             backUpInTurn(cluster, 20);
@@ -104,6 +106,7 @@ class RestoredBackupTest {
 
     /** Its log still holds what it sent in the life that followed the copy: none of that answers a caller of today. */
     @Test
+    @Tag("slow")
     void whatIsAcknowledgedWhileARestoredMemberCatchesUpIsStored() throws Exception {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
             backUpInTurn(cluster, 200);

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import org.assertj.core.data.Percentage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Millions may wait: state and snapshot stay a few kilobytes, and the figures stay honest. */
@@ -34,6 +35,7 @@ class BacklogTest {
     }
 
     @Test
+    @Tag("slow")
     void sizesAndTimesOfAllKindsFitInAFewKilobytesToo() {
         QueueState state = new QueueState();
         Random random = new Random(42);

@@ -8,6 +8,7 @@ import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ class InterruptedCallersTest {
     }
 
     @Test
+    @Tag("slow")
     void startsAndClosesAllTheSameAndLeavesTheDirectoryFree() throws Exception {
         Random random = new Random(7);
         int sent = 0;

@@ -15,6 +15,7 @@ import io.raftqueue.internal.node.ClusterFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +49,7 @@ class JoiningStoriesTest {
     }
 
     @Test
+    @Tag("slow")
     void aRefusedJoinSaysWhyAndChangesNothing() throws Exception {
         try (var cluster = new ClusterFixture(directory, 5)) {
             RaftNode first = cluster.bootstrap();

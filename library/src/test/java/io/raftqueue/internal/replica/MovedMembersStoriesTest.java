@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ class MovedMembersStoriesTest {
 
     /** Containers, say, whose addresses were given out anew. */
     @Test
+    @Tag("slow")
     void twoMembersTakeEachOthersAddressesAndTheLeaderDies() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();
@@ -65,6 +67,7 @@ class MovedMembersStoriesTest {
     }
 
     @Test
+    @Tag("slow")
     void twoMembersThatTookEachOthersAddressesFindEachOtherWithoutTheThird() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).send("kept");

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ class PeerPortTest {
     }
 
     @Test
+    @Tag("slow")
     void silentConnectionsDoNotKeepMembersOut() throws IOException {
         List<Socket> silent = new ArrayList<>();
         try (var cluster = new ReplicasFixture(directory, 3)) {
@@ -86,6 +88,7 @@ class PeerPortTest {
     }
 
     @Test
+    @Tag("slow")
     void strangersThatGreetAreBoundedToo() throws IOException {
         List<Socket> greeted = new ArrayList<>();
         try (var cluster = new ReplicasFixture(directory, 3)) {

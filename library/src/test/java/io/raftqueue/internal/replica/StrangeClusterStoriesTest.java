@@ -10,6 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ class StrangeClusterStoriesTest {
 
     /** Each has a node01, as the walk through the manual says. */
     @Test
+    @Tag("slow")
     void aMistypedJoinChangesNothingInEitherCluster() throws Exception {
         try (var ours = new ClusterFixture(directory.resolve("ours"), 1);
                 var theirs = ClusterFixture.started(directory.resolve("theirs"), 3)) {
@@ -45,6 +47,7 @@ class StrangeClusterStoriesTest {
 
     /** Its member does not know that the place of the first one was given away since. */
     @Test
+    @Tag("slow")
     void aClusterOfThePastThatIsSwitchedOnTakesNothingFromTheOneThatWorks() throws Exception {
         try (var past = ClusterFixture.started(directory.resolve("past"), 3)) {
             for (int node = 1; node <= 3; node++) {

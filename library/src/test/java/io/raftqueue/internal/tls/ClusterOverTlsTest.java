@@ -96,6 +96,7 @@ class ClusterOverTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void aNodeOfAnotherAuthorityNeverJoinsAndBothSidesSayWhy() throws Exception {
         List<Integer> ports = startThree();
         try (var told = new LoggedLines(PeerPort.class)) {
@@ -163,6 +164,7 @@ class ClusterOverTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void aBadFileIsRefusedAndTheOldCertificateStays() throws Exception {
         RaftNode node = start(builder("node01", shop.member("node01")).standalone());
         Path file = directory.resolve("node01.pem");
@@ -200,6 +202,7 @@ class ClusterOverTlsTest {
 
     /** Many applications make a new context at each call. */
     @Test
+    @Tag("slow")
     void anApplicationGivesItsOwnContext() throws Exception {
         var certificate = new AtomicReference<>(shop.member("node01"));
         RaftNode node = start(RaftNode.builder()

@@ -28,6 +28,7 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -188,6 +189,7 @@ class StrangersAtTheRaftPortTest {
 
     /** A connection ends when its certificate does. */
     @Test
+    @Tag("slow")
     void aCertificateThatExpiresEndsItsConnection() throws Exception {
         Instant end = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(4);
         try (Socket socket = dial(context(SHOP.issue(end.minusSeconds(60), end, "urn:raftqueue:shop:node02")))) {
@@ -247,6 +249,7 @@ class StrangersAtTheRaftPortTest {
 
     /** They have no certificate, and all the time in the world. */
     @Test
+    @Tag("slow")
     void strangersWhoBeginHandshakesKeepNoMemberOut() throws Exception {
         byte[] beginning = {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3};
         var open = new ConcurrentLinkedQueue<Socket>();

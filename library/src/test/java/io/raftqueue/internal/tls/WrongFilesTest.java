@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ class WrongFilesTest {
 
     /** Its reason has the time of each look. */
     @Test
+    @Tag("slow")
     void aNewCertificateOfTheFutureIsRefusedAloud() {
         Path file = SHOP.member("node01").writeTo(directory.resolve("node01.pem"));
         try (var log = new LoggedLines(NodeTls.class);

@@ -5,7 +5,6 @@ import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.tls.TlsTrouble;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
