@@ -74,6 +74,7 @@ class NodeDirectoryTest {
     }
 
     @Test
+    @Tag("slow")
     void ofADamagedLogItReadsWhatIsBeforeTheDamage() throws Exception {
         try (RaftNode node = started();
                 RaftQueue<String> orders = node.queue("orders", String.class)) {

@@ -140,6 +140,7 @@ class ExamplesTest {
     }
 
     @Test
+    @Tag("slow")
     void instancesThatAreNoNodesShareTheWork() throws Exception {
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =

@@ -178,6 +178,7 @@ class HttpClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void anElectionIsASlowAnswerAndAMinorityAnHonestOne() throws IOException {
         startCluster();
         https.get(0).close();

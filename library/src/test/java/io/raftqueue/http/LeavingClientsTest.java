@@ -235,6 +235,7 @@ class LeavingClientsTest {
     }
 
     @Test
+    @Tag("slow")
     void whileThereIsNoLeader() throws Exception {
         pair();
         List<Visit> table = table(NOTICED, List.of("m"));

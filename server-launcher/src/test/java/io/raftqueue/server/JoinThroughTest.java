@@ -44,6 +44,7 @@ class JoinThroughTest {
     }
 
     @Test
+    @Tag("slow")
     void staysOutAndComesInWhenItIsStartedOnceMore() throws Exception {
         String raft = "localhost:" + FreePorts.one();
         var own = new HostPort("localhost", FreePorts.one());

@@ -56,6 +56,7 @@ class SnapshotTransferTest {
     }
 
     @Test
+    @Tag("slow")
     void anEmptyNodeBecomesEqualAndStaysSo() {
         QueueStory leader = leader();
         for (int pieceBytes : new int[] {1, 7, 1000, 1 << 20}) {

@@ -21,6 +21,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -203,6 +204,7 @@ class ClusterStoriesTest {
     }
 
     @Test
+    @Tag("slow")
     void nodesJoinThroughAnyMemberAndLeaveEvenAsLeader() throws Exception {
         try (var cluster = new ClusterFixture(directory, 4)) {
             cluster.bootstrap();

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -96,6 +97,7 @@ class StalledEngineTest {
     }
 
     @Test
+    @Tag("slow")
     void whatIsHandedInMeanwhileIsBounded() throws Exception {
         byte[] message = new byte[1 << 20];
         List<CompletableFuture<Long>> sends = new ArrayList<>();

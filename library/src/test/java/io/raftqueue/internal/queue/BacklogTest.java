@@ -19,6 +19,7 @@ class BacklogTest {
     private static final int EIGHT_KILOBYTES = 8 * 1024;
 
     @Test
+    @Tag("slow")
     void tenMillionWaitingMessagesFitInAFewKilobytes() {
         QueueState state = new QueueState();
         MessageBody message = message(100, 1_700_000_000_000L);

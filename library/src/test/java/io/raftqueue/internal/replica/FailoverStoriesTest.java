@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -229,6 +230,7 @@ class FailoverStoriesTest {
     }
 
     @Test
+    @Tag("slow")
     void aNodeWhoseDiskFailsFailsItsCallsAndTheOthersGoOn() throws Exception {
         CompletableFuture<Throwable> told = new CompletableFuture<>();
         NodeListener listener = new NodeListener() {

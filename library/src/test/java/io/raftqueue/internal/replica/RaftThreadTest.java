@@ -55,7 +55,9 @@ class RaftThreadTest implements RaftThread.Core {
 
     private void alone(Runnable work) {
         overlaps.addAndGet(inside.getAndIncrement());
-        Thread.yield();
+        for (int i = 0; i < 200; i++) {
+            Thread.onSpinWait();
+        }
         work.run();
         inside.decrementAndGet();
     }

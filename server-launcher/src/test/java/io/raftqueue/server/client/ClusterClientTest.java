@@ -55,7 +55,8 @@ class ClusterClientTest {
         try (var closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             gone = new HostPort("127.0.0.1", closed.getLocalPort());
         }
-        ClusterClient client = client(gone, server(asked, 503, "{}"), server(asked, 201, "{\"id\":\"7\"}"));
+        String noLeader = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
+        ClusterClient client = client(gone, server(asked, 503, noLeader), server(asked, 201, "{\"id\":\"7\"}"));
 
         assertThat(client.post("/queues/orders/messages")
                         .body("hi")
