@@ -11,10 +11,16 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -106,6 +112,44 @@ class LinkOverTlsTest {
                 link.close();
             }
         }
+    }
+
+    /** The sockets' buffers are smaller than a record, so that writes end anywhere in records and frames. */
+    @Test
+    void framesArriveWholeAndInOrderThroughFullBuffers() throws Exception {
+        Random random = new Random(1);
+        List<byte[]> frames = new ArrayList<>();
+        for (int i = 0; i < 200; i++) {
+            frames.add(new byte[1 + random.nextInt(i % 50 == 49 ? 600_000 : 5_000)]);
+            random.nextBytes(frames.get(i));
+        }
+        try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+                NodeTls own = certificates("node01");
+                NodeTls others = certificates("node02")) {
+            member.setReceiveBufferSize(4_096);
+            var address = new HostPort("localhost", member.getLocalPort());
+            PeerLink link = new PeerLink(address, 1, LinkOverTlsTest::narrow, own, true, idle -> {});
+            link.start(Thread::start);
+            link.send("first".getBytes());
+            try (Socket socket = member.accept()) {
+                var secure = others.accept(socket, socket.getInputStream(), 2_000);
+                DataInputStream in = greeted(new KeepAlive(secure.input(), secure.output()));
+                assertThat(FramesTest.read(in)).isEqualTo("first".getBytes());
+                for (int from = 0; from < frames.size(); from += 50) {
+                    List<byte[]> unread = frames.subList(from, from + 50);
+                    unread.forEach(link::send);
+                    for (byte[] frame : unread) {
+                        assertThat(FramesTest.read(in)).isEqualTo(frame);
+                    }
+                }
+            } finally {
+                link.close();
+            }
+        }
+    }
+
+    private static SocketChannel narrow(InetSocketAddress to, int timeoutMillis) throws IOException {
+        return PeerConnections.connect(to, timeoutMillis).setOption(StandardSocketOptions.SO_SNDBUF, 4_096);
     }
 
     private static DataInputStream greeted(KeepAlive pulses) throws IOException {
