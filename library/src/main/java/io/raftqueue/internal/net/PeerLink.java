@@ -141,6 +141,7 @@ public final class PeerLink {
         var serving = new OutboundConnection(open, queue, buffer);
         try (serving) {
             connection = serving;
+            serving.frameAdded(); // only a write tells whether the trouble is over
             do {
                 if (serving.formatLevel() > 0) {
                     formatLevel = serving.formatLevel();

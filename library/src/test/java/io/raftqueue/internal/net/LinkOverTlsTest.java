@@ -18,6 +18,7 @@ import java.net.SocketException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -150,6 +151,38 @@ class LinkOverTlsTest {
 
     private static SocketChannel narrow(InetSocketAddress to, int timeoutMillis) throws IOException {
         return PeerConnections.connect(to, timeoutMillis).setOption(StandardSocketOptions.SO_SNDBUF, 4_096);
+    }
+
+    /** Such a connection gets no pulses, so it is made anew every few seconds. */
+    @Test
+    void aNewConnectionToTheWrongMemberIsNoEndOfTheTrouble() throws Exception {
+        try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+                NodeTls own = certificates("node01");
+                NodeTls others = certificates("node02")) {
+            var address = new HostPort("localhost", member.getLocalPort());
+            PeerLink link = new PeerLink(address, 1, PeerConnections::connect, own, false, idle -> {});
+            link.start(Thread::start);
+            link.send("for node03".getBytes(), "node03");
+            var often = await().pollInterval(Duration.ofMillis(5));
+            try {
+                try (Socket first = member.accept()) {
+                    var secure = others.accept(first, first.getInputStream(), 2_000);
+                    greeted(new KeepAlive(secure.input(), secure.output()));
+                    often.until(() -> link.trouble() != null);
+                }
+                often.until(() -> !link.connected());
+                link.send("for node03".getBytes(), "node03");
+                try (Socket second = member.accept()) {
+                    var secure = others.accept(second, second.getInputStream(), 2_000);
+                    greeted(new KeepAlive(secure.input(), secure.output()));
+                    often.during(Duration.ofMillis(200))
+                            .failFast(() -> link.trouble() == null)
+                            .until(link::connected);
+                }
+            } finally {
+                link.close();
+            }
+        }
     }
 
     private static DataInputStream greeted(KeepAlive pulses) throws IOException {
