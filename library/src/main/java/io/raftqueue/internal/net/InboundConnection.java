@@ -26,6 +26,9 @@ final class InboundConnection {
     /** Whether the process at the other end is a member's. */
     volatile boolean member;
 
+    /** Whether its thread may be doing other work, and waiting for the disk. */
+    volatile boolean busy;
+
     volatile long heardAt = System.nanoTime();
     /** Null while it is not known, and for a connection without TLS. */
     volatile @Nullable TlsConnection tls;
@@ -63,6 +66,18 @@ final class InboundConnection {
                     + " changes to TLS, its nodes may accept both (prefer)");
         }
         return new KeepAlive(in, socket.getOutputStream());
+    }
+
+    /** For another thread than its own, which sends no pulses while it is busy. */
+    void pulseIfBusy() {
+        KeepAlive reading = pulses;
+        try {
+            if (busy && reading != null) {
+                reading.pulse(true);
+            }
+        } catch (IOException ended) {
+            // its own thread finds that, too
+        }
     }
 
     /** For how long no byte has come, not even of a large frame. */

@@ -51,7 +51,8 @@ final class KeepAlive extends FilterInputStream {
         return pulsedAt;
     }
 
-    private void pulse(boolean came) throws IOException {
+    /** Sends a pulse, if bytes came and one is due. */
+    void pulse(boolean came) throws IOException {
         long now = System.nanoTime();
         if (came && (!pulsed || now - pulsedAt >= PAUSE_NANOS)) {
             pulsed = true;

@@ -36,7 +36,8 @@ public final class PeerPort {
     /** A connection that is silent for this time is closed. Members send every second, or connect again. */
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    private static final int SILENCE_CHECK_MS = 5_000;
+    /** Well within the patience of {@link Pulses}. */
+    private static final int CHECK_MS = 1_000;
     /** Longest pause within a frame, because its memory is already allocated. */
     private static final int FRAME_TIMEOUT_MS = 5_000;
 
@@ -89,7 +90,7 @@ public final class PeerPort {
         server = ServerSocketChannel.open().socket(); // its sockets can block again after a read with a timeout
         try {
             server.setReuseAddress(true);
-            server.setSoTimeout(SILENCE_CHECK_MS);
+            server.setSoTimeout(CHECK_MS);
             server.bind(at, MAX_INBOUND);
         } catch (IOException | RuntimeException e) {
             server.close();
@@ -104,10 +105,11 @@ public final class PeerPort {
     private void accept() {
         while (!closed) {
             try {
+                inbound.forEach(InboundConnection::pulseIfBusy);
                 closeSilent(System.nanoTime());
                 admit(server.accept());
             } catch (SocketTimeoutException nobody) {
-                // looks for silent ones again
+                // looks after the connections again
             } catch (IOException | OutOfMemoryError e) {
                 if (!closed) {
                     refused.add("cannot accept a connection on raft port " + port + ": " + e, System.nanoTime());
@@ -170,7 +172,9 @@ public final class PeerPort {
                 int length = Frames.readLength(in);
                 if (length <= FrameMemory.FREE) {
                     byte[] frame = Frames.readPayload(in, length);
-                    listener.received(source, frame, connection.member && buffer.isEmpty());
+                    connection.busy = connection.member && buffer.isEmpty();
+                    listener.received(source, frame, connection.busy);
+                    connection.busy = false;
                 } else {
                     readLarge(connection, source, in, length, pulses);
                 }

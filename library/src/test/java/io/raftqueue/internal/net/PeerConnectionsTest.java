@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +38,7 @@ class PeerConnectionsTest {
     private final AtomicInteger received = new AtomicInteger();
     private final List<Long> greeted = new CopyOnWriteArrayList<>();
     private final AtomicInteger refusals = new AtomicInteger();
+    private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
     private volatile int threadsLacking;
     private PeerConnections connections;
     private PeerPort.Listener listener;
@@ -54,6 +56,9 @@ class PeerConnectionsTest {
             @Override
             public void received(HostPort source, byte[] frame, boolean atLeisure) {
                 received.incrementAndGet();
+                if (atLeisure) {
+                    disk.join();
+                }
             }
 
             @Override
@@ -123,6 +128,22 @@ class PeerConnectionsTest {
             assertThat(silent.getInputStream().readAllBytes()).as("only pulses").containsOnly(CommandCodec.LEVEL);
         } finally {
             peers.close();
+        }
+    }
+
+    /** Without them, the sender would take the connection for dead after three seconds, and lose what is in it. */
+    @Test
+    void pulsesGoOnWhileTheReaderWaitsForTheDisk() throws IOException {
+        disk = new CompletableFuture<>();
+        try (Socket member = dial(MEMBER)) {
+            member.setSoTimeout(10_000);
+            assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+            member.getOutputStream().write(frame(1));
+            member.getOutputStream().write(frame(1));
+
+            assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+        } finally {
+            disk.complete(null);
         }
     }
 
