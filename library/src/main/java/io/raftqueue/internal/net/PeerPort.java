@@ -58,6 +58,7 @@ public final class PeerPort {
     private final LimitedWarnings refused = new LimitedWarnings(1, LOG::warn);
     private final LimitedWarnings turnedAway = new LimitedWarnings(1, LOG::warn);
     private volatile boolean closed;
+    private volatile @Nullable Thread acceptor;
 
     /** Receives events on the threads that read the connections. The source is the address of the other end. */
     public interface Listener {
@@ -103,6 +104,7 @@ public final class PeerPort {
     }
 
     private void accept() {
+        acceptor = Thread.currentThread();
         while (!closed) {
             try {
                 inbound.forEach(InboundConnection::pulseIfBusy);
@@ -280,6 +282,12 @@ public final class PeerPort {
             for (InboundConnection connection : inbound) {
                 connection.socket.close();
             }
+            Thread accepting = acceptor;
+            if (accepting != null) {
+                accepting.join(CHECK_MS); // the system keeps the port while a thread waits at it
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -147,6 +147,21 @@ class PeerConnectionsTest {
         }
     }
 
+    @Test
+    void aPortThatWasClosedIsFreeAtOnce() throws IOException {
+        var at = new InetSocketAddress("localhost", FreePorts.one());
+        for (int i = 0; i < 100; i++) {
+            var peers = new PeerPort(at, null, listener, Thread::start);
+            peers.open();
+            try (var member = new Socket(at.getAddress(), at.getPort())) {
+                member.getOutputStream().write(Frames.greeting(MEMBER));
+                assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+            } finally {
+                peers.close();
+            }
+        }
+    }
+
     private static byte[] frame() {
         ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + 1);
         Frames.writeHeader(frame, new byte[1]);
