@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftThread {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MAX_PEER_BYTES =
             Math.min(64L << 20, HeapBudget.ofThisProcess().heap() / 16);
 
@@ -62,8 +63,9 @@ final class RaftThread {
     /** Of the batch of a stand-in. */
     private @Nullable Throwable failure;
 
-    /** Belongs to whoever runs the batch. */
+    // These belong to whoever runs the batch.
     private long tickedAt;
+    private boolean tickDeferred;
 
     /** @param onFailure called once, on the raft thread, which then ends */
     RaftThread(Consumer<Throwable> onFailure) {
@@ -154,6 +156,11 @@ final class RaftThread {
         try {
             task.run();
             next = endBatch(core);
+            if (!tickDeferred && System.nanoTime() - tickedAt >= LATE_NANOS) {
+                // Heartbeats may wait in its connection. It gets a moment to read them, or the leader would be missed.
+                tickedAt = System.nanoTime();
+                tickDeferred = true;
+            }
         } catch (Throwable e) {
             failed = e;
         }
@@ -198,6 +205,7 @@ final class RaftThread {
         long now = System.nanoTime();
         if (now - tickedAt >= TICK_NANOS) {
             tickedAt = now;
+            tickDeferred = false;
             core.tick(now);
         }
         core.endOfBatch(now);

@@ -6,9 +6,12 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,6 +27,8 @@ class RaftThreadTest implements RaftThread.Core {
     private final AtomicInteger overlaps = new AtomicInteger();
     private final AtomicInteger batches = new AtomicInteger();
     private final AtomicInteger ticks = new AtomicInteger();
+    private final Queue<Long> tickTimes = new ConcurrentLinkedQueue<>();
+    private volatile Runnable disk = () -> {};
 
     @BeforeEach
     void start() {
@@ -41,11 +46,13 @@ class RaftThreadTest implements RaftThread.Core {
     @Override
     public void tick(long now) {
         alone(ticks::incrementAndGet);
+        tickTimes.add(now);
     }
 
     @Override
     public void endOfBatch(long now) {
         alone(batches::incrementAndGet);
+        disk.run();
     }
 
     @Override
@@ -125,6 +132,21 @@ class RaftThreadTest implements RaftThread.Core {
         assertThat(failure.join()).isSameAs(broken);
         assertThat(ran).isFalse();
         assertThat(batches).hasValue(before.get());
+    }
+
+    /** Else a member would miss its leader, whose heartbeats wait in the connection that the stand-in did not read. */
+    @Test
+    void afterASlowBatchAStandInMayReadBeforeTimeoutsAreChecked() {
+        var endedAt = new AtomicLong();
+        asStandIn(() -> disk = () -> {
+            disk = () -> {};
+            await().pollDelay(Duration.ofMillis(500)).until(() -> true);
+            tickTimes.clear();
+            endedAt.set(System.nanoTime());
+        });
+        await().until(() -> !tickTimes.isEmpty());
+
+        assertThat(Duration.ofNanos(tickTimes.element() - endedAt.get())).isGreaterThanOrEqualTo(Duration.ofMillis(10));
     }
 
     /** Whoever stops it closes the log next. */
