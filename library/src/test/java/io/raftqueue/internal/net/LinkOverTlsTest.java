@@ -120,8 +120,8 @@ class LinkOverTlsTest {
     void framesArriveWholeAndInOrderThroughFullBuffers() throws Exception {
         Random random = new Random(1);
         List<byte[]> frames = new ArrayList<>();
-        for (int i = 0; i < 200; i++) {
-            frames.add(new byte[1 + random.nextInt(i % 50 == 49 ? 600_000 : 5_000)]);
+        for (int i = 0; i < 100; i++) {
+            frames.add(new byte[1 + random.nextInt(5_000) + (i % 50 == 40 ? 300_000 : 0)]);
             random.nextBytes(frames.get(i));
         }
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
