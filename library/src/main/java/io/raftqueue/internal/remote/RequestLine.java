@@ -16,6 +16,7 @@ import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -80,7 +81,10 @@ final class RequestLine {
     private long session = newSession();
     private long request;
 
-    /** The calls of the last request, if a server said that it was not applied. */
+    /** Whether the cluster has applied anything of the session. If not, it takes only request 1. */
+    private boolean known;
+
+    /** All calls that were sent under the present number, in their places, while servers say that it was not applied. */
     private List<Asked> putOff = List.of();
 
     /** How many requests in a row no server could apply. */
@@ -158,10 +162,12 @@ final class RequestLine {
                 mostBytes = packed.stream().mapToInt(call -> call.size).sum() / 2;
                 back(packed);
             } else {
+                putOff = List.of();
                 packed.forEach(call -> fail(call, failure(e)));
             }
             return;
         }
+        putOff = List.of();
         troubles = 0;
         expect(packed.size(), System.nanoTime() - began);
         try {
@@ -230,14 +236,19 @@ final class RequestLine {
         List<Command> commands = packed.stream().map(call -> call.command).toList();
         var batch = new CommandBatch(CommandCodec.level(commands), new UUID(0, 0), 0, 1, commands);
         if (!continuesPutOff(packed)) {
-            request++;
+            session = known ? session : newSession();
+            request = known ? request + 1 : 1;
+            putOff = packed;
+        } else if (packed.size() > putOff.size()) {
+            putOff = packed;
         }
-        putOff = List.of();
         while (true) {
             Told told = servers.askNow(new ClientRequest.Apply(session, request, batch), 0, () -> !closed);
             if (!isForgotten(told)) {
+                known |= told.answer().results().stream().anyMatch(Objects::nonNull);
                 return told;
             }
+            known = false;
             session = newSession();
             request = 1;
             if (told.tries() > 1) { // else it was surely not applied: it came once, and was refused
@@ -257,7 +268,6 @@ final class RequestLine {
 
     /** None of them was applied: they wait again, before all others. */
     private void back(List<Asked> packed) {
-        putOff = packed;
         lock.lock();
         try {
             for (int i = packed.size() - 1; i >= 0; i--) {

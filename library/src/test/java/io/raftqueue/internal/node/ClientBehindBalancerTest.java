@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Message;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
@@ -113,6 +114,53 @@ class ClientBehindBalancerTest {
             queue.send("b");
         }
         assertThat(stored()).containsExactly("a", "b");
+    }
+
+    /** After such a wrong refusal of two calls, the second caller leaves. A new one comes when the first was refused alone. */
+    @Test
+    void aPlaceThatACallerLeftIsNotGivenToAnother() {
+        var second = new CompletableFuture<CompletableFuture<Long>>();
+        var third = new CompletableFuture<CompletableFuture<Long>>();
+        var begun = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            switch (requests.incrementAndGet()) {
+                case 1 -> {
+                    begun.complete(null);
+                    var unused = second.join(); // so both travel in the next request
+                    return pass(connection, request);
+                }
+                case 2 -> {
+                    byte[] unused = pass(connection, request);
+                    await().until(second.join()::isDone);
+                }
+                case 3 -> third.complete(queue.sendAsync("c"));
+                default -> {
+                    return pass(connection, request);
+                }
+            }
+            return Balancer.own(429);
+        };
+        var unused = queue.sendAsync("before");
+        begun.join();
+        var unusedToo = queue.sendAsync("a");
+        second.complete(queue.withTimeout(Duration.ofMillis(600)).sendAsync("b"));
+        third.join().join();
+
+        assertThat(stored()).contains("c");
+    }
+
+    /** The cluster knows a session from its first request on, and refuses one that begins with the second. */
+    @Test
+    void aClientWhoseFirstRequestWasRefusedRepeatsItsSecond() {
+        balancer.rule = (connection, request) -> Balancer.own(401);
+        assertThatThrownBy(() -> queue.send("refused")).isInstanceOf(NotAllowedException.class);
+        balancer.rule = (connection, request) -> {
+            byte[] answer = pass(connection, request);
+            return requests.incrementAndGet() == 1 ? Balancer.own(502) : answer;
+        };
+        queue.send("a");
+
+        assertThat(stored()).containsExactly("a");
     }
 
     private void limitRequestsTo(int bytes, Balancer.Rule others) {
