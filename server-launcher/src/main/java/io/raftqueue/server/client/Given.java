@@ -2,8 +2,10 @@ package io.raftqueue.server.client;
 
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
+import io.raftqueue.internal.text.TimeText;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +51,24 @@ public record Given<T>(String source, T value) {
         } catch (IllegalArgumentException e) {
             throw CommandFailure.runtime("address " + source + "=" + text + " is malformed: " + e.getMessage());
         }
+    }
+
+    /**
+     * Reads the time of a flag.
+     *
+     * @throws CommandFailure (exit code 2) if it is malformed, or not in this range
+     */
+    static Duration time(String flag, String text, Duration least, Duration most) {
+        Duration time = TimeText.parse(text);
+        if (time == null) {
+            throw CommandFailure.usage(
+                    flag + "=" + text + " is no time: write a number and a unit (ms, s, m, h, d), such as 30s");
+        } else if (time.compareTo(least) < 0) {
+            throw CommandFailure.usage(flag + "=" + text + " is too short: write " + TimeText.of(least) + " or more");
+        } else if (time.compareTo(most) > 0) {
+            throw CommandFailure.usage(flag + "=" + text + " is too long: write " + TimeText.of(most) + " or less");
+        }
+        return time;
     }
 
     /** A file that the user named; null if he named none. */

@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.settings.QueueSetting;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,6 +88,7 @@ public final class QueueCommands {
                     QueueSetting setting = QueueSetting.named(change.substring(0, equals));
                     String text = change.substring(equals + 1).strip();
                     long value = setting.read(text);
+                    var unused = setting.change().apply(QueueSettings.DEFAULTS, value); // checks its range
                     switch (setting.kind()) {
                         case COUNT -> json.put(setting.name(), value);
                         case FLAG -> json.put(setting.name(), value == 1);

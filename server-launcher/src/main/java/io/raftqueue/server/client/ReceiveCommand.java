@@ -1,6 +1,5 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +23,7 @@ import picocli.CommandLine.Option;
 public final class ReceiveCommand extends OfQueue.Some {
     private static final int AT_ONCE = 100;
 
-    @Option(names = "--wait", paramLabel = "TIME", description = "How long to wait for the first one. Default: 0.")
+    @Option(names = "--wait", paramLabel = "TIME", description = "How long to wait for one, up to 10m. Default: 0.")
     private String wait = "0";
 
     @Option(names = "--body", description = "Print only the body of each message, and a line end.")
@@ -39,10 +38,7 @@ public final class ReceiveCommand extends OfQueue.Some {
 
     @Override
     public @Nullable Integer call() throws InterruptedException {
-        Duration patience = TimeText.parse(wait);
-        if (patience == null) {
-            throw CommandFailure.usage("--wait=" + wait + " is no time: write a number and a unit, such as 20s");
-        }
+        Duration patience = Given.time("--wait", wait, Duration.ZERO, HeldLeases.LONGEST_WAIT);
         checkMax(max, 1);
         var leases = new HeldLeases(server.connect(), queue, HeldLeases.USUAL, Duration.ofSeconds(30));
         leases.endOnSignal();

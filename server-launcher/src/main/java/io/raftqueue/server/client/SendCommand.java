@@ -1,7 +1,6 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +30,9 @@ import picocli.CommandLine.Spec;
                         + " once, also if a node fails meanwhile.",
         footer = {"", "Exit codes: 0 when all is stored; 1 when not; 2 for a wrong command line."})
 public final class SendCommand implements Callable<Integer> {
+    /** Of a delay and a time to live, as a node takes them. */
+    private static final Duration LONGEST = Duration.ofDays(366);
+
     @Parameters(index = "0", paramLabel = "QUEUE", description = "The first send makes it.")
     private String queue = "";
 
@@ -129,10 +131,8 @@ public final class SendCommand implements Callable<Integer> {
     }
 
     private static void time(Map<String, String> fields, String name, @Nullable String value) {
-        if (value != null && TimeText.parse(value) == null) {
-            throw CommandFailure.usage("--" + name + "=" + value
-                    + " is no time: write a number and a unit (ms, s, m, h," + " d), such as 30s");
-        } else if (value != null) {
+        if (value != null) {
+            Duration unused = Given.time("--" + name, value, Duration.ZERO, LONGEST);
             fields.put(name, Payload.quoted(value));
         }
     }

@@ -42,6 +42,10 @@ public final class WorkCommand extends OfQueue {
     private static final Duration WAIT = Duration.ofSeconds(2);
     private static final Duration PATIENCE = Duration.ofMinutes(10);
     private static final long PAUSE_MILLIS = 500;
+    private static final Duration SHORTEST = Duration.ofSeconds(1);
+
+    /** What the clock can count. */
+    private static final Duration LONGEST_TIMEOUT = Duration.ofDays(NANOSECONDS.toDays(Long.MAX_VALUE));
 
     /** Some programs pass on a signal that reached this one, too. */
     private static final long ONE_SIGNAL_NANOS = 500_000_000;
@@ -88,8 +92,8 @@ public final class WorkCommand extends OfQueue {
 
     @Override
     public @Nullable Integer call() throws InterruptedException {
-        Duration lease = time("--lease", leaseText);
-        Duration timeout = time("--timeout", timeoutText);
+        Duration lease = Given.time("--lease", leaseText, SHORTEST, HeldLeases.LONGEST);
+        Duration timeout = Given.time("--timeout", timeoutText, SHORTEST, LONGEST_TIMEOUT);
         if (parallel < 1) {
             throw CommandFailure.usage("--parallel=" + parallel + " is no number of commands: write 1 or more");
         }
@@ -121,15 +125,6 @@ public final class WorkCommand extends OfQueue {
             throw why;
         }
         return 0;
-    }
-
-    private static Duration time(String name, String text) {
-        Duration time = TimeText.parse(text);
-        if (time == null || time.compareTo(Duration.ofSeconds(1)) < 0) {
-            throw CommandFailure.usage(
-                    name + "=" + text + " is too short, or no time: write a number and a unit, such as" + " 30s");
-        }
-        return time;
     }
 
     /** Nothing while no node serves: that passes. */

@@ -315,6 +315,21 @@ class CommandsTest {
         assertThat(typed.err().lines().findFirst().orElse("")).startsWith(help);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "receive own --wait=2h, 10m",
+        "work own --lease=400d -- true, 12h",
+        "send own x --delay=400d, 366d",
+        "send own x --ttl=400d, 366d",
+        "set own lease=400d, 12h"
+    })
+    void aTimeThatNoNodeTakesIsAWrongCommandLine(String line, String longest) {
+        Typed typed = queue(line.split(" "));
+
+        assertThat(typed.code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(typed.err().lines().findFirst().orElse("")).contains(longest);
+    }
+
     /** As a variable that is not set gives it. A script must not take that for an empty queue. */
     @ParameterizedTest
     @CsvSource({
