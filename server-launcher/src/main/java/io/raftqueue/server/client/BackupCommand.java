@@ -3,10 +3,8 @@ package io.raftqueue.server.client;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.log.DamagedBackupException;
-import java.io.BufferedInputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -46,7 +44,7 @@ public final class BackupCommand implements Callable<Integer> {
     private static final Duration FIRST = Duration.ofMinutes(5);
 
     private static final int TRIES = 3;
-    private static final int PIECE = 256 << 10;
+    private static final String GIVE_A_NODE = "give --server the HTTP address of a RaftQueue node";
     private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
             .withZone(ZoneOffset.UTC);
     private static final String NAMES = "raftqueue-[0-9]{8}T[0-9]{6}Z\\.backup";
@@ -95,25 +93,35 @@ public final class BackupCommand implements Callable<Integer> {
         return client.get("/backup").waiting(FIRST).stream();
     }
 
-    /** When a node ends in the middle, the next one is asked. */
     private static BackupReader.Content toFile(ClusterClient client, Path file)
             throws InterruptedException, IOException {
         try (BackupFile backup = BackupFile.create(file)) {
-            for (int tries = 1; ; tries++) {
-                try (InputStream stream = stream(client)) {
-                    backup.write(stream);
-                    return backup.publish();
-                } catch (DamagedBackupException e) {
-                    throw CommandFailure.runtime("what was written is no whole backup (" + e.getMessage()
-                            + "), and was deleted: look after the disk of " + file + ", and run this again");
-                } catch (IOException e) {
-                    if (tries == TRIES) {
-                        throw cutOff(client, e);
-                    }
-                    client.passOver(client.server());
+            fetch(client, backup);
+            return backup.publish();
+        } catch (DamagedBackupException e) {
+            throw CommandFailure.runtime("what was written is no whole backup (" + e.getMessage()
+                    + "), and was deleted: look after the disk of " + file + ", and run this again");
+        }
+    }
+
+    /** When a node ends in the middle, or a server is no node, the next one is asked. */
+    private static void fetch(ClusterClient client, BackupFile backup) throws InterruptedException {
+        for (int tries = 1; ; tries++) {
+            try (InputStream stream = stream(client)) {
+                backup.write(stream);
+                return;
+            } catch (IOException e) {
+                if (tries == TRIES) {
+                    throw e instanceof DamagedBackupException ? noBackup(client, e) : cutOff(client, e);
                 }
+                client.passOver(client.server());
             }
         }
+    }
+
+    private static CommandFailure noBackup(ClusterClient client, IOException e) {
+        return CommandFailure.runtime("what " + client.server() + " sent is no whole backup (" + e.getMessage()
+                + "), and nothing of it was kept: " + GIVE_A_NODE);
     }
 
     private static CommandFailure cutOff(ClusterClient client, IOException e) {
@@ -126,35 +134,11 @@ public final class BackupCommand implements Callable<Integer> {
     private static void toStdout(ClusterClient client) throws InterruptedException {
         try (InputStream stream = stream(client);
                 OutputStream out = new FileOutputStream(FileDescriptor.out)) {
-            BackupReader.check(new BufferedInputStream(new Copied(stream, out), PIECE));
+            BackupFile.copy(stream, out::write);
         } catch (IOException e) {
-            throw CommandFailure.runtime("what stdout got is no whole backup (" + CommandFailure.oneLine(e)
-                    + "): delete it, and run this again");
-        }
-    }
-
-    /** Writes whatever is read from it. */
-    private static final class Copied extends FilterInputStream {
-        private final OutputStream to;
-
-        Copied(InputStream from, OutputStream to) {
-            super(from);
-            this.to = to;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
-        }
-
-        @Override
-        public int read(byte[] bytes, int offset, int length) throws IOException {
-            int count = super.read(bytes, offset, length);
-            if (count > 0) {
-                to.write(bytes, offset, count);
-            }
-            return count;
+            String cure = e instanceof DamagedBackupException ? GIVE_A_NODE : "run this again";
+            throw CommandFailure.runtime("what stdout got from " + client.server() + " is no whole backup ("
+                    + CommandFailure.oneLine(e) + "): delete it, and " + cure);
         }
     }
 

@@ -3,6 +3,7 @@ package io.raftqueue.server.client;
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.log.DamagedBackupException;
 import java.io.BufferedInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -111,31 +112,52 @@ final class BackupFile implements AutoCloseable {
     }
 
     /**
-     * Writes everything that the stream has, from the beginning of the file on.
+     * Writes everything that the stream has, from the beginning of the file on. It is checked as it comes, so what {@link
+     * #publish} finds is of the disk.
      *
-     * @throws IOException if the stream ends early; then this can be called again
+     * @throws IOException if the stream ends early, or has no whole backup; then this can be called again
      * @throws CommandFailure if it cannot be written
      */
     void write(InputStream from) throws IOException {
-        byte[] piece = new byte[PIECE];
-        var progress = new Progress("MiB");
-        long at = 0;
-        for (int count = from.read(piece); count >= 0; count = from.read(piece)) {
-            try {
-                for (ByteBuffer rest = ByteBuffer.wrap(piece, 0, count); rest.hasRemaining(); ) {
-                    at += channel.write(rest, at);
-                }
-            } catch (IOException e) {
-                throw unwritten(part, e);
-            }
-            progress.at(at >> 20);
-        }
-        progress.end();
         try {
-            channel.truncate(at);
+            channel.truncate(0);
         } catch (IOException e) {
             throw unwritten(part, e);
         }
+        var progress = new Progress("MiB");
+        try {
+            copy(from, (bytes, offset, length) -> {
+                try {
+                    for (ByteBuffer rest = ByteBuffer.wrap(bytes, offset, length); rest.hasRemaining(); ) {
+                        channel.write(rest);
+                    }
+                    progress.at(channel.position() >> 20);
+                } catch (IOException e) {
+                    throw unwritten(part, e);
+                }
+            });
+        } finally {
+            progress.end();
+        }
+    }
+
+    interface Sink {
+        void write(byte[] bytes, int offset, int length) throws IOException;
+    }
+
+    /** @throws DamagedBackupException as soon as it is clear that the stream has no whole backup */
+    static void copy(InputStream from, Sink to) throws IOException {
+        var copied = new FilterInputStream(from) {
+            @Override
+            public int read(byte[] bytes, int offset, int length) throws IOException {
+                int count = super.read(bytes, offset, length);
+                if (count > 0) {
+                    to.write(bytes, offset, count);
+                }
+                return count;
+            }
+        };
+        BackupReader.check(new BufferedInputStream(copied, PIECE)); // which never reads single bytes of it
     }
 
     /**

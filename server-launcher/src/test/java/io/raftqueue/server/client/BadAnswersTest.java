@@ -3,8 +3,10 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands that meet a node that dies within its answer, a proxy whose node is gone, or a server that is no node. */
 @Timeout(60)
@@ -59,8 +62,7 @@ class BadAnswersTest {
 
     /** Gives this answer to everything, but for so many bytes at its end. */
     private HostPort server(int status, String body, int missing) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
+        return server(exchange -> {
             asked.incrementAndGet();
             exchange.getRequestBody().readAllBytes();
             exchange.sendResponseHeaders(status, body.length() + missing);
@@ -68,6 +70,11 @@ class BadAnswersTest {
             exchange.getResponseBody().flush();
             exchange.close();
         });
+    }
+
+    private HostPort server(HttpHandler handler) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", handler);
         server.start();
         servers.add(server);
         return new HostPort("127.0.0.1", server.getAddress().getPort());
@@ -117,6 +124,21 @@ class BadAnswersTest {
 
         assertThat(backup.err()).isEmpty();
         assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"<html>Welcome</html>", "ok"})
+    void aPageInsteadOfABackupIsNotBlamedOnTheDisk(String page, @TempDir Path folder) throws IOException {
+        HostPort other = server(200, page, 0);
+
+        Typed backup = queue(other.toString(), "backup", folder.toString());
+
+        assertThat(backup.code()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(backup.err())
+                .hasLineCount(1)
+                .contains(other.toString(), "give --server the HTTP address of a RaftQueue node")
+                .doesNotContain("disk");
+        assertThat(folder).isEmptyDirectory();
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.log.BackupReader;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -93,14 +94,16 @@ class OperatorCommandsTest {
 
     /** Such as a nightly job that ran out of memory or time: the disk would be full after some months. */
     @Test
-    void whatAKilledBackupLeftGoesUnlessItStillRuns() throws IOException {
+    void whatAKilledBackupLeftGoesUnlessItStillRuns() throws Exception {
         Files.createFile(directory.resolve("raftqueue-20200101T000000Z.backup.part"));
         Path running = directory.resolve("raftqueue-20200102T000000Z.backup");
         try (BackupFile other = BackupFile.create(running)) {
             assertThat(queue("backup", directory.toString()).code()).isZero();
 
             assertThat(files()).hasSize(2).contains(running.getFileName() + ".part");
-            other.write(InputStream.nullInputStream());
+            var whole = new ByteArrayOutputStream();
+            node.backup(whole);
+            other.write(new ByteArrayInputStream(whole.toByteArray()));
         }
     }
 
