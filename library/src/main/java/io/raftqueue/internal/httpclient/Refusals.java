@@ -3,6 +3,10 @@ package io.raftqueue.internal.httpclient;
 /** What an error answer says about the request. */
 public final class Refusals {
     private static final int SERVER_ERROR = 500;
+
+    /** Who does not know the method, as a server of files, passes nothing on. */
+    private static final int NOT_IMPLEMENTED = 501;
+
     private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
 
     private Refusals() {}
@@ -14,6 +18,6 @@ public final class Refusals {
      * @param type of the problem in the body; empty if there is none
      */
     public static boolean leavesOutcomeOpen(int status, String type) {
-        return status >= SERVER_ERROR && !type.startsWith(NOT_APPLIED);
+        return status >= SERVER_ERROR && status != NOT_IMPLEMENTED && !type.startsWith(NOT_APPLIED);
     }
 }

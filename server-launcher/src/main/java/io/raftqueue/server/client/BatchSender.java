@@ -81,13 +81,10 @@ public final class BatchSender {
     private List<String> send(List<byte[]> messages, boolean keyed, String key) throws InterruptedException {
         List<Integer> different = keyed ? List.of() : different(messages);
         boolean one = different.size() == ENOUGH;
-        ClusterClient.Request request = client.post(path).repeatable();
-        request.header("Content-Type", "application/json").body(doubts -> {
-            if (one && doubts >= ENOUGH) {
-                throw CommandFailure.runtime("no node said what became of them");
-            }
-            return body(messages, keyed ? "" : key, one ? different.get(doubts) : -1);
-        });
+        ClusterClient.Request request = client.post(path)
+                .repeatable(one ? ENOUGH : Integer.MAX_VALUE)
+                .header("Content-Type", "application/json")
+                .body(doubts -> body(messages, keyed ? "" : key, one ? different.get(doubts) : -1));
         NodeClient.Answer answer;
         try {
             answer = request.answer();
@@ -100,8 +97,10 @@ public final class BatchSender {
         JsonNode stored = answer.json().path("ids");
         if (stored.size() != messages.size()) {
             CommandFailure refusal = request.refused(answer);
-            boolean doubt = request.doubts() > 0;
-            throw OF_CONTENT.contains(answer.status()) ? refusal.ofContent() : doubt ? refusal.inDoubt() : refusal;
+            // What a node refuses for its content, no earlier try has stored. Any other refusal says nothing of those.
+            boolean ofContent = OF_CONTENT.contains(answer.status());
+            boolean byAllNodes = ofContent && answer.problem() != null && !answer.wantsHttps();
+            throw request.doubts() > 0 && !byAllNodes ? refusal.inDoubt() : ofContent ? refusal.ofContent() : refusal;
         }
         var ids = new ArrayList<String>();
         for (JsonNode id : stored) {

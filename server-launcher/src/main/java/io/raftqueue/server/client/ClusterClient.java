@@ -137,6 +137,7 @@ public final class ClusterClient {
         private IntFunction<byte[]> body = doubts -> new byte[0];
         private Duration time = ANSWER;
         private boolean repeatable;
+        private int mostDoubts = 1;
         private int doubts;
 
         private Request(String method, String path) {
@@ -171,6 +172,12 @@ public final class ClusterClient {
 
         /** To do it twice does the same as to do it once, as with a key. */
         public Request repeatable() {
+            return repeatable(Integer.MAX_VALUE);
+        }
+
+        /** The same, until so many tries may have been done. */
+        Request repeatable(int mostDoubts) {
+            this.mostDoubts = mostDoubts;
             repeatable = true;
             return this;
         }
@@ -234,6 +241,7 @@ public final class ClusterClient {
             for (int tries = 1; ; tries++) {
                 boolean last = tries >= servers.size() && System.nanoTime() - end >= 0;
                 HostPort server = server();
+                int doubtsBefore = doubts;
                 boolean began = false;
                 try {
                     HttpAnswer answer =
@@ -246,7 +254,8 @@ public final class ClusterClient {
                     boolean unknown = refusal.leavesOutcomeOpen();
                     doubts += unknown ? 1 : 0;
                     // After a node's 429 or 503, another server may do it, or the same one later.
-                    boolean another = unknown ? repeatable : refusal.status() == 429 || refusal.status() == 503;
+                    boolean another =
+                            unknown ? doubts < mostDoubts : refusal.status() == 429 || refusal.status() == 503;
                     if (last || !another) {
                         return refused.apply(refusal);
                     }
@@ -258,13 +267,14 @@ public final class ClusterClient {
                         throw CommandFailure.runtime("no answer from " + server + " to " + this + " (" + reason
                                 + "): it may have been done, so look before you repeat it");
                     }
-                    if (last) {
+                    if (last || doubts == mostDoubts) {
                         throw CommandFailure.temporary("no answer from " + server + " (" + reason
                                 + "): start a node there, or give --server the HTTP address of one that runs");
                     }
                 }
                 passOver(server);
-                if (tries % servers.size() == 0) {
+                // Proxies without nodes answer at once, and would use up the doubts long before the patience.
+                if (tries % servers.size() == 0 || (tries > servers.size() && doubts > doubtsBefore)) {
                     TimeUnit.MILLISECONDS.sleep(pause);
                     pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
                 }

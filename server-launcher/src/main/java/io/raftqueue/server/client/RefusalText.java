@@ -15,10 +15,11 @@ final class RefusalText {
         }
         if (answer.problem() == null) {
             String answered = server + " answered " + request + " with " + detail;
-            String doubt = repeatable ? "" : "; it may have been done, so look before you repeat it";
+            boolean open = !repeatable && answer.leavesOutcomeOpen();
+            String doubt = open ? "; it may have been done, so look before you repeat it" : "";
             return answer.status() >= 502 && answer.status() <= 504
                     ? CommandFailure.temporary(answered + ", as a proxy does: start the nodes behind it" + doubt)
-                    : CommandFailure.runtime(answered + ": give --server the HTTP address of a RaftQueue node");
+                    : CommandFailure.runtime(answered + ": give --server the HTTP address of a RaftQueue node" + doubt);
         }
         return switch (answer.status()) {
             case 401, 403 ->

@@ -184,11 +184,7 @@ public final class SendCommand implements Callable<Integer> {
                     batches.send(batch, key != null);
                 } catch (CommandFailure e) {
                     progress.end();
-                    String these = "lines " + (throughLine + 1) + " to " + lines.number();
-                    boolean doubt = e.isInDoubt() && key == null;
-                    throw CommandFailure.runtime(these + (doubt ? " may be stored or not: " : " were not sent: ")
-                            + CommandFailure.oneLine(e) + "; " + howFar()
-                            + (doubt ? ", if a look at the queue shows that they are not there" : ""));
+                    throw stopped(e, lines.number());
                 }
                 sent += batch.size();
                 throughLine = Math.max(skip, lines.number());
@@ -198,6 +194,17 @@ public final class SendCommand implements Callable<Integer> {
         progress.end();
         Output out = server.output();
         out.done(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
+    }
+
+    private CommandFailure stopped(CommandFailure cause, long lastLine) {
+        String these = "lines " + (throughLine + 1) + " to " + lastLine;
+        String why = CommandFailure.oneLine(cause) + "; ";
+        if (!cause.isInDoubt()) {
+            return CommandFailure.runtime(these + " were not sent: " + why + howFar());
+        }
+        return CommandFailure.runtime(these + " may be stored or not: " + why
+                + (throughLine == 0 ? "send them again" : howFar())
+                + (key == null ? ", if a look at the queue shows that they are not there" : ", with the same key"));
     }
 
     private String howFar() {

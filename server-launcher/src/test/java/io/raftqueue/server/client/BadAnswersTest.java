@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
@@ -9,7 +10,9 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -21,9 +24,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -139,6 +144,73 @@ class BadAnswersTest {
                 .contains(other.toString(), "give --server the HTTP address of a RaftQueue node")
                 .doesNotContain("disk");
         assertThat(folder).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {500, 524})
+    void eachErrorOfAProxyLeavesAPurgeInDoubt(int status) throws IOException {
+        var client = new ClusterClient(List.of(server(status, "no", 0)), Login.NONE);
+
+        assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
+                .hasMessageContaining("may have been done");
+    }
+
+    /** As a server for files answers a POST. */
+    @Test
+    @Timeout(10)
+    void aServerThatKnowsNoPostHasStoredNothing() throws IOException {
+        Typed sent = queue(server(501, "<html>", 0).toString(), "send", "orders", "x");
+
+        assertThat(sent.err()).contains("give --server the HTTP address").doesNotContain("may be stored");
+        assertThat(asked).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--key=A | 404 | <html>",
+                "--skip=0 | 413 | <html>",
+                "--skip=0 | 400 | {\"type\":\"urn:raftqueue:not-applied:use-https\"}"
+            })
+    void linesWhoseAnswerIsLostAreNotCalledUnsent(String option, int status, String refusal) throws IOException {
+        String both = server(502, "no", 0) + "," + server(status, refusal, 0);
+        InputStream before = System.in;
+        System.setIn(new ByteArrayInputStream("a\nb\n".getBytes(StandardCharsets.US_ASCII)));
+        try {
+            assertThat(queue(both, "send", "orders", option).err())
+                    .contains("lines 1 to 2 may be stored or not")
+                    .doesNotContain("nothing was sent");
+        } finally {
+            System.setIn(before);
+        }
+    }
+
+    /** A batch can be in doubt 32 times. Proxies without nodes answer at once. */
+    private String failureOfABatch(int proxies, Duration patience) throws IOException {
+        var all = new ArrayList<HostPort>();
+        while (all.size() < proxies) {
+            all.add(server(503, "no", 0));
+        }
+        var sender = new BatchSender(new ClusterClient(all, Login.NONE).patient(patience), "doubt");
+        List<byte[]> messages = IntStream.range(0, 32)
+                .mapToObj(i -> ("{\"payload\":" + i + "}").getBytes(StandardCharsets.US_ASCII))
+                .toList();
+        return catchThrowable(() -> sender.send(messages, false)).getMessage();
+    }
+
+    @Test
+    void severalProxiesDoNotUseUpTheTriesOfABatchAtOnce() throws IOException {
+        String unused = failureOfABatch(8, Duration.ofMillis(700));
+
+        assertThat(asked).hasValueLessThan(14);
+    }
+
+    @Test
+    @Tag("slow")
+    void aBatchWithoutMoreTriesSaysWhatTheLastOneMet() throws IOException {
+        assertThat(failureOfABatch(33, Duration.ZERO)).contains("HTTP 503", "start the nodes");
+        assertThat(asked).hasValue(32);
     }
 
     @Test
