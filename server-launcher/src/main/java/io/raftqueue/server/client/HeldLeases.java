@@ -24,6 +24,7 @@ final class HeldLeases {
 
     private static final Duration LAST_STEP = Duration.ofSeconds(10);
     private static final long SHORTEST_TRY_MILLIS = 1_000;
+    private static final long LOOK_MILLIS = 500;
 
     private final Set<Received> held = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
     private final Duration lease;
@@ -33,6 +34,9 @@ final class HeldLeases {
 
     private volatile Step step = Step.OTHER;
     private volatile int ending;
+
+    /** Whether an answer was lost in the last {@link #lease}: its messages are leased to nobody. */
+    private boolean lost;
 
     /** Where the thread that leases is. */
     private enum Step {
@@ -63,6 +67,7 @@ final class HeldLeases {
      * @param wait for the first one
      */
     List<Received> lease(int max, Duration wait) throws InterruptedException {
+        lost = false;
         step = wait.isZero() ? Step.OTHER : Step.WAITS_FOR_SOME;
         try {
             if (ending != 0) {
@@ -77,10 +82,30 @@ final class HeldLeases {
             }
             List<Received> some = answer.status() == 204 ? List.of() : Received.of(answer);
             held.addAll(some);
+            lost = request.doubts() > 0;
             return some;
         } finally {
             step = Step.OTHER;
         }
+    }
+
+    /** As {@link #lease} without a wait, but it does not pass over the messages of an answer that was lost. */
+    List<Received> leaseInOrder(int max) throws InterruptedException {
+        List<Received> some = lease(max, Duration.ZERO);
+        while (lost) {
+            giveBack(some);
+            long end = System.nanoTime() + 2 * lease.toNanos(); // the leases of others may never end
+            while (ending == 0 && System.nanoTime() - end < 0 && mayBeLeased()) {
+                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            }
+            some = lease(max, Duration.ZERO);
+        }
+        return some;
+    }
+
+    /** Also if the token may not look. */
+    private boolean mayBeLeased() throws InterruptedException {
+        return patient.get(path).answer().json().path("leased").asLong(1) > 0;
     }
 
     /** Extends what is held, for as long as this program runs. */

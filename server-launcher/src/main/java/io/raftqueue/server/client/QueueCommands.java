@@ -249,7 +249,7 @@ public final class QueueCommands {
             var progress = new Progress("messages");
             long moved = 0;
             while (moved < max) {
-                List<Received> some = leases.lease((int) Math.min(AT_ONCE, max - moved), Duration.ZERO);
+                List<Received> some = leases.leaseInOrder((int) Math.min(AT_ONCE, max - moved));
                 if (some.isEmpty()) {
                     break;
                 }

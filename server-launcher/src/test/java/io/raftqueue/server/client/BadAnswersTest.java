@@ -6,9 +6,13 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import io.raftqueue.Delivery;
+import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.text.HostPort;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -211,6 +215,47 @@ class BadAnswersTest {
     void aBatchWithoutMoreTriesSaysWhatTheLastOneMet() throws IOException {
         assertThat(failureOfABatch(33, Duration.ZERO)).contains("HTTP 503", "start the nodes");
         assertThat(asked).hasValue(32);
+    }
+
+    /** A proxy loses the answer with the first message. That lease ends when the command has seen it. */
+    @Test
+    void aMoveKeepsTheOrderWhenTheAnswerToALeaseIsLost() throws IOException, InterruptedException {
+        RaftQueue<String> from = node.queue("from", PayloadCodec.string());
+        from.sendAll(List.of("a", "b"));
+        Delivery<String> lost = from.lease();
+        HostPort losing = server(502, "no", 0);
+        HostPort passing = server(exchange -> {
+            String target = exchange.getRequestURI().toString();
+            var request = new HttpRequest(
+                    exchange.getRequestMethod(),
+                    target,
+                    List.of(),
+                    exchange.getRequestBody().readAllBytes());
+            NodeClient.Answer answer = ofNode(request);
+            if (target.equals("/queues/from") && asked.incrementAndGet() == 2) {
+                lost.release();
+            }
+            exchange.sendResponseHeaders(answer.status(), answer.body().isEmpty() ? -1 : 0);
+            exchange.getResponseBody().write(answer.body().getBytes(StandardCharsets.UTF_8));
+            exchange.close();
+        });
+
+        Typed move = queue(losing + "," + passing, "move", "from", "to");
+
+        assertThat(move.out()).contains("{\"moved\":2}");
+        assertThat(node.queue("to", PayloadCodec.string()).browse(9))
+                .extracting(Message::payload)
+                .containsExactly("a", "b");
+    }
+
+    private static NodeClient.Answer ofNode(HttpRequest request) throws IOException {
+        Duration time = Duration.ofSeconds(30);
+        try {
+            return NodeClient.Answer.of(
+                    new NodeClient(time).send(HostPort.parse(http.address(), HostPort.Use.TO_REACH), request, time));
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        }
     }
 
     @Test
