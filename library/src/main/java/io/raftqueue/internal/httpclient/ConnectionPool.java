@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /** The connections to one server: one for each request under way, and kept for the next. Thread-safe. */
@@ -73,6 +74,9 @@ public final class ConnectionPool implements AutoCloseable {
             return answer;
         } catch (NotSentException e) {
             throw e;
+        } catch (
+                SSLHandshakeException e) { // with TLS 1.3, the first read tells that the server has refused this client
+            throw kept == null ? new NotSentException(e) : e;
         } catch (IOException e) {
             throw connection.explained(e);
         } finally {

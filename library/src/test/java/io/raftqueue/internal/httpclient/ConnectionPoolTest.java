@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Tls;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.tls.ClientTrust;
+import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,6 +18,7 @@ import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -21,8 +26,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -138,6 +146,27 @@ class ConnectionPoolTest {
     void whereNobodyListensNothingWasSent() {
         try (var nobody = new ConnectionPool(new HostPort("127.0.0.1", FreePorts.one()), null, threads)) {
             assertThatThrownBy(() -> get(nobody, LONG, LONG)).isInstanceOf(NotSentException.class);
+        }
+    }
+
+    /** As a proxy that wants certificates of clients. With TLS 1.3, a client hears of it only when it reads. */
+    @Test
+    void aHandshakeThatFailsLateHasSentNothing(@TempDir Path folder) {
+        var authority = new TestAuthority("shop");
+        Path own = authority.issue("127.0.0.1").writeTo(folder.resolve("server.pem"));
+        Path ca = TestAuthority.write(folder.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        try (NodeTls tls = NodeTls.ofServer(Tls.pem(own));
+                var secure = new ConnectionPool(pool.server(), ClientTrust.context(Tls.trust(ca)), threads)) {
+            var unused = threads.submit(() -> {
+                try (Socket client = server.accept()) {
+                    var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
+                    socket.setNeedClientAuth(true);
+                    assertThatThrownBy(socket::startHandshake).isInstanceOf(SSLException.class);
+                    return client.getInputStream().readAllBytes(); // a reset might overtake the alert
+                }
+            });
+
+            assertThatThrownBy(() -> get(secure, LONG, LONG)).isInstanceOf(NotSentException.class);
         }
     }
 
