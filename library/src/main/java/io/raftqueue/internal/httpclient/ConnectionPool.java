@@ -74,8 +74,8 @@ public final class ConnectionPool implements AutoCloseable {
             return answer;
         } catch (NotSentException e) {
             throw e;
-        } catch (
-                SSLHandshakeException e) { // with TLS 1.3, the first read tells that the server has refused this client
+        } catch (SSLHandshakeException e) {
+            // With TLS 1.3, the first read tells that the server has refused this client.
             throw kept == null ? new NotSentException(e) : e;
         } catch (IOException e) {
             throw connection.explained(e);
