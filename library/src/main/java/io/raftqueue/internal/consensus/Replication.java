@@ -41,7 +41,8 @@ final class Replication {
         if (f.state == State.PROBE && f.probing && server.now - f.movedAt >= interval) {
             f.probing = false;
         } else if (f.state == State.REPLICATE && !f.idle() && server.now - f.movedAt >= 2 * interval) {
-            f.probe(f.match + 1);
+            // Asks for the last entry that was sent: a slow follower will have it, and only one that lost it refuses.
+            f.probe(f.next);
         }
     }
 

@@ -36,7 +36,8 @@ final class ReplicationStories {
                     "C8",
                     "a write commits everywhere without waiting for time or the next write",
                     r -> commitsAtOnce(r)),
-            new Story("C9", "a frozen follower stops nobody and costs a bounded window", r -> frozenFollower(r)));
+            new Story("C9", "a frozen follower stops nobody and costs a bounded window", r -> frozenFollower(r)),
+            new Story("C9", "a follower that thaws gets no entry a second time", r -> thawedFollower(r)));
 
     private ReplicationStories() {}
 
@@ -308,5 +309,34 @@ final class ReplicationStories {
         c.server(2).paused = false;
         c.run(1000);
         assertThat(c.server(2).applied).isEqualTo(a.applied);
+    }
+
+    /** What was sent to it waited in the connection, and is not lost. */
+    private static void thawedFollower(RaftRules rules) {
+        SimulatedCluster c = SimulatedCluster.of(3, rules);
+        SimulatedServer a = c.server(0);
+        SimulatedServer frozen = c.server(2);
+        c.elect(a);
+        frozen.paused = true;
+        for (int i = 0; i < 10; i++) {
+            c.propose(a);
+            c.settle();
+        }
+        c.run(900);
+        frozen.paused = false;
+
+        List<Long> received = new ArrayList<>();
+        while (c.network.pending(0, 2)) {
+            if (c.network.link(0, 2).getFirst().message() instanceof RaftMessage.AppendRequest request) {
+                request.entries().forEach(entry -> received.add(entry.index()));
+            }
+            c.deliverOne(0, 2);
+            frozen.sync();
+            frozen.flush();
+            while (c.deliverOne(2, 0)) {
+                a.flush();
+            }
+        }
+        assertThat(received).as("entries that came to the follower").hasSize(10).doesNotHaveDuplicates();
     }
 }
