@@ -41,14 +41,14 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     void addTo(Routes routes) {
         routes.on("POST", "/queues/{}/lease", this::lease);
-        routes.on("POST", "/queues/{}/deliveries/{}/ack", Math.max(ACK_BYTES, routes.bodyLimit()), this::ack);
+        routes.numbered("POST", "/queues/{}/deliveries/{}/ack", Math.max(ACK_BYTES, routes.bodyLimit()), this::ack);
         settles(routes, "nack", DeliveryRoutes::nack, "delay", "error");
         settles(routes, "release", call -> Settlement.release());
         settles(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
         settles(routes, "extend", DeliveryRoutes::extend, "lease");
-        routes.on("POST", "/queues/{}/deliveries:ack", this::ackAll);
-        routes.on("POST", "/queues/{}/messages:requeue", this::requeue);
-        routes.on("DELETE", "/queues/{}/messages/{}", this::delete);
+        routes.numbered("POST", "/queues/{}/deliveries:ack", this::ackAll);
+        routes.numbered("POST", "/queues/{}/messages:requeue", this::requeue);
+        routes.numbered("DELETE", "/queues/{}/messages/{}", this::delete);
     }
 
     private CompletableFuture<Answer> lease(Call call) {
@@ -135,7 +135,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private void settles(Routes routes, String verb, Function<Call, Settlement> how, String... parameters) {
-        routes.on("POST", "/queues/{}/deliveries/{}/" + verb, call -> {
+        routes.numbered("POST", "/queues/{}/deliveries/{}/" + verb, call -> {
             Duration timeout = TimeParameters.timeout(call, parameters);
             Unsupported.refuseBody(call);
             return settle(call, timeout, how.apply(call));

@@ -41,6 +41,14 @@ final class NumberedRequest {
         return numberable.numbered(number(session), Long.parseLong(request));
     }
 
+    /** Throws a refusal if the request is numbered: its client would rely on that, and repeat it. */
+    static void refuse(Call call) {
+        if (call.header(SESSION) != null || call.header(REQUEST) != null) {
+            throw Problem.MALFORMED.refuse("this request takes no number, and nothing was done: leave " + SESSION
+                    + " and " + REQUEST + " out, and keep the number for the next send, settlement, purge or requeue");
+        }
+    }
+
     /** The state knows sessions by numbers. */
     private static long number(String session) {
         try {

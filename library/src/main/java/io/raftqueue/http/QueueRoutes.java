@@ -45,11 +45,11 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         routes.read("/queues/{}", this::show);
         routes.on("PUT", "/queues/{}", this::configure);
         routes.on("DELETE", "/queues/{}", this::delete);
-        routes.on("POST", "/queues/{}/messages", this::send);
-        routes.on("POST", "/queues/{}/messages:batch", Math.max(BATCH_BYTES, routes.bodyLimit()), this::sendAll);
+        routes.numbered("POST", "/queues/{}/messages", this::send);
+        routes.numbered("POST", "/queues/{}/messages:batch", Math.max(BATCH_BYTES, routes.bodyLimit()), this::sendAll);
         routes.on("POST", "/queues/{}/receive", this::receive);
         routes.read("/queues/{}/messages", this::browse);
-        routes.on("DELETE", "/queues/{}/messages", this::purge);
+        routes.numbered("DELETE", "/queues/{}/messages", this::purge);
         new DeliveryRoutes(node, this).addTo(routes);
     }
 

@@ -46,6 +46,18 @@ final class Routes {
     }
 
     void on(String method, String path, int limit, Call.Handler handler) {
+        numbered(method, path, limit, call -> {
+            NumberedRequest.refuse(call);
+            return handler.handle(call);
+        });
+    }
+
+    /** Adds a route whose handler applies a {@link NumberedRequest} once. All others refuse such a request. */
+    void numbered(String method, String path, Call.Handler handler) {
+        numbered(method, path, bodyLimit, handler);
+    }
+
+    void numbered(String method, String path, int limit, Call.Handler handler) {
         List<String> pattern =
                 path.equals("/") ? List.of() : List.of(path.substring(1).split("/"));
         Place place = literal.get(pattern);

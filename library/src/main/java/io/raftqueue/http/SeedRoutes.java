@@ -36,7 +36,7 @@ final class SeedRoutes {
     }
 
     void addTo(Routes routes) {
-        routes.on("POST", "/send", this::send);
+        routes.numbered("POST", "/send", this::send);
         routes.on("GET", "/recieve", this::receive);
         routes.on("GET", "/receive", this::receive);
         routes.read("/stats", this::stats);
@@ -53,7 +53,7 @@ final class SeedRoutes {
         } catch (IOException e) {
             throw Problem.MALFORMED.refuse("the body is no comment: " + Json.complaint(e));
         }
-        return queue.withTimeout(timeout)
+        return NumberedRequest.of(call, queue.withTimeout(timeout))
                 .sendAsync(SendJson.message(comment.toJson(), Answer.JSON))
                 .thenApply(id ->
                         ReadAs.comment(comment.dropped()).on(Answer.empty(201).with("Message-Id", Long.toString(id))));

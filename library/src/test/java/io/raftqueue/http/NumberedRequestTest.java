@@ -67,6 +67,32 @@ class NumberedRequestTest {
     }
 
     @Test
+    void aRepeatedCommentIsStoredOnce() throws IOException {
+        for (int i = 0; i < 2; i++) {
+            assertThat(request("POST /send", SESSION, "1", "{\"author\":\"Ada\"}").status())
+                    .isEqualTo(201);
+        }
+        assertThat(lone.node.queue(SeedRoutes.QUEUE, String.class).size()).isEqualTo(1);
+    }
+
+    /** Whoever numbers a request will repeat it. */
+    @Test
+    void aRequestThatWouldBeAppliedAgainTakesNoNumber() throws IOException {
+        lone.queue().send("first");
+        for (String line : List.of(
+                "POST /queues/orders/receive",
+                "POST /queues/orders/lease",
+                "GET /recieve",
+                "GET /queues/orders/messages",
+                "DELETE /queues/orders")) {
+            RawHttp.Answer answer = request(line, SESSION, "1", "");
+            assertThat(answer.status()).as(line).isEqualTo(400);
+            assertThat(answer.text()).contains("nothing was done", "Raftqueue-Session");
+        }
+        assertThat(lone.queue().poll()).isEqualTo("first");
+    }
+
+    @Test
     void malformedNumbersAreRefused() throws IOException {
         String send = "POST /queues/orders/messages";
         assertThat(request(send, SESSION, null, "a").status()).isEqualTo(400);
