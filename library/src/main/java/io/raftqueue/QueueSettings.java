@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -37,7 +38,6 @@ public record QueueSettings(
         boolean keepExpired,
         Duration deduplicationWindow,
         boolean paused) {
-    private static final Duration LONGEST_DELAY = Duration.ofDays(366);
 
     /** That of settings which name the limits only: it is told by this very object. */
     private static final Duration UNNAMED_LEASE = Duration.ofSeconds(30);
@@ -60,11 +60,11 @@ public record QueueSettings(
                     + ": each is 0, for no limit, or more");
         }
         SetterChecks.between("maxDeliveries", 0, maxDeliveries, 1_000_000);
-        TimeText.checked("lease", lease, Duration.ofSeconds(1), Duration.ofHours(12));
-        TimeText.checked("retryDelay", retryDelay, Duration.ZERO, LONGEST_DELAY);
-        TimeText.checked("maxRetryDelay", maxRetryDelay, Duration.ZERO, LONGEST_DELAY);
-        TimeText.checked("delay", delay, Duration.ZERO, LONGEST_DELAY);
-        TimeText.checked("timeToLive", timeToLive, Duration.ZERO, LONGEST_DELAY);
+        TimeText.checked("lease", lease, TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE);
+        TimeText.checked("retryDelay", retryDelay, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+        TimeText.checked("maxRetryDelay", maxRetryDelay, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+        TimeText.checked("delay", delay, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+        TimeText.checked("timeToLive", timeToLive, Duration.ZERO, TimeLimits.LONGEST_DELAY);
         TimeText.checked("deduplicationWindow", deduplicationWindow, Duration.ZERO, Duration.ofDays(7));
     }
 

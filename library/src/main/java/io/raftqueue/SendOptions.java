@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -27,7 +28,6 @@ public record SendOptions(
         @Nullable Duration delay,
         @Nullable Duration timeToLive) {
     private static final SendOptions NONE = new SendOptions(null, Map.of(), null, null, null);
-    private static final Duration LONGEST = Duration.ofDays(366);
 
     /**
      * Copies the headers.
@@ -59,7 +59,7 @@ public record SendOptions(
 
     private static void check(String name, @Nullable Duration time) {
         if (time != null) {
-            TimeText.checked(name, time, Duration.ZERO, LONGEST);
+            TimeText.checked(name, time, Duration.ZERO, TimeLimits.LONGEST_DELAY);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 public record Settlement(
         Kind kind, @Nullable Duration time, @Nullable String error) {
     private static final int LONGEST_ERROR = 1_024;
-    private static final Duration LONGEST_TIME = Duration.ofDays(366);
 
     /** What happens to the message. */
     public enum Kind {
@@ -38,7 +38,7 @@ public record Settlement(
      */
     public Settlement {
         if (time != null) {
-            TimeText.checked(kind == Kind.EXTEND ? "lease" : "delay", time, Duration.ZERO, LONGEST_TIME);
+            TimeText.checked(kind == Kind.EXTEND ? "lease" : "delay", time, Duration.ZERO, TimeLimits.LONGEST_DELAY);
         }
         if (error != null && error.length() > LONGEST_ERROR) {
             int end = Character.isHighSurrogate(error.charAt(LONGEST_ERROR - 1)) ? LONGEST_ERROR - 1 : LONGEST_ERROR;

@@ -16,6 +16,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.text.TimeLimits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,12 +33,9 @@ import org.jspecify.annotations.Nullable;
 record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     private static final int ACK_BYTES = 16 << 20;
     private static final int MOST_RECEIPTS = 1_000;
-    private static final Duration SHORTEST_LEASE = Duration.ofSeconds(1);
-    private static final Duration LONGEST_LEASE = Duration.ofHours(12);
-    private static final Duration LONGEST_DELAY = Duration.ofDays(366);
 
     /** How long messages that did not reach their client may wait for a leader to release them: as long as any lease. */
-    private static final Duration RELEASE_TIMEOUT = LONGEST_LEASE;
+    private static final Duration RELEASE_TIMEOUT = TimeLimits.LONGEST_LEASE;
 
     void addTo(Routes routes) {
         routes.on("POST", "/queues/{}/lease", this::lease);
@@ -53,7 +51,8 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     private CompletableFuture<Answer> lease(Call call) {
         Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease");
-        Duration lease = call.uri().duration("lease", SHORTEST_LEASE, LONGEST_LEASE, Duration.ZERO);
+        Duration lease =
+                call.uri().duration("lease", TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE, Duration.ZERO);
         return queues.<Deliveries<EncodedMessage>>receive(
                         call,
                         timeout,
@@ -155,13 +154,15 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private static Settlement nack(Call call) {
-        Duration delay = call.uri().duration("delay", Duration.ZERO, LONGEST_DELAY, LONGEST_DELAY.plusDays(1));
+        Duration delay = call.uri()
+                .duration("delay", Duration.ZERO, TimeLimits.LONGEST_DELAY, TimeLimits.LONGEST_DELAY.plusDays(1));
         String error = call.uri().parameter("error");
-        return delay.compareTo(LONGEST_DELAY) > 0 ? Settlement.nack(error) : Settlement.nack(delay, error);
+        return delay.compareTo(TimeLimits.LONGEST_DELAY) > 0 ? Settlement.nack(error) : Settlement.nack(delay, error);
     }
 
     private static Settlement extend(Call call) {
-        Duration lease = call.uri().duration("lease", SHORTEST_LEASE, LONGEST_LEASE, Duration.ZERO);
+        Duration lease =
+                call.uri().duration("lease", TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE, Duration.ZERO);
         return lease.isZero() ? new Settlement(Settlement.Kind.EXTEND, null, null) : Settlement.extend(lease);
     }
 

@@ -2,6 +2,7 @@ package io.raftqueue.http;
 
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads messages and their options: one from headers and parameters, several from JSON. */
 final class SendJson {
-    private static final Duration LONGEST = Duration.ofDays(366);
 
     /** One of several headers in one. What has another equals sign or comma is taken for a part of a value. */
     private static final Pattern JOINED = Pattern.compile("[^=, ]+=[^=,]*");
@@ -65,10 +65,12 @@ final class SendJson {
             options = options.group(group);
         }
         if (call.uri().parameter("delay") != null) {
-            options = options.delay(call.uri().duration("delay", Duration.ZERO, LONGEST, Duration.ZERO));
+            options =
+                    options.delay(call.uri().duration("delay", Duration.ZERO, TimeLimits.LONGEST_DELAY, Duration.ZERO));
         }
         if (call.uri().parameter("ttl") != null) {
-            options = options.timeToLive(call.uri().duration("ttl", Duration.ZERO, LONGEST, Duration.ZERO));
+            options = options.timeToLive(
+                    call.uri().duration("ttl", Duration.ZERO, TimeLimits.LONGEST_DELAY, Duration.ZERO));
         }
         return options;
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.internal.text.TimeLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
@@ -7,7 +8,6 @@ import java.util.TreeSet;
 /** The parameters {@code timeout} and {@code wait}, which most requests have. */
 final class TimeParameters {
     private static final Duration USUAL = Duration.ofSeconds(10);
-    private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
 
     private TimeParameters() {}
 
@@ -29,6 +29,6 @@ final class TimeParameters {
 
     /** {@code ?wait=}: how long to wait for a message, on top of the timeout; not at all unless given. */
     static Duration waiting(Call call) {
-        return call.uri().duration("wait", Duration.ZERO, LONGEST_WAIT, Duration.ZERO);
+        return call.uri().duration("wait", Duration.ZERO, TimeLimits.LONGEST_WAIT, Duration.ZERO);
     }
 }

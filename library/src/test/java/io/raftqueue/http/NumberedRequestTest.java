@@ -69,7 +69,8 @@ class NumberedRequestTest {
     @Test
     void aRepeatedCommentIsStoredOnce() throws IOException {
         for (int i = 0; i < 2; i++) {
-            assertThat(request("POST /send", SESSION, "1", "{\"author\":\"Ada\"}").status())
+            assertThat(request("POST /send", SESSION, "1", "{\"author\":\"Ada\"}")
+                            .status())
                     .isEqualTo(201);
         }
         assertThat(lone.node.queue(SeedRoutes.QUEUE, String.class).size()).isEqualTo(1);

@@ -19,8 +19,6 @@ final class HeldLeases {
     static final Duration USUAL = Duration.ofSeconds(30);
 
     // What a node takes.
-    static final Duration LONGEST = Duration.ofHours(12);
-    static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
 
     private static final Duration LAST_STEP = Duration.ofSeconds(10);
     private static final long SHORTEST_TRY_MILLIS = 1_000;

@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.internal.text.TimeLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +39,7 @@ public final class ReceiveCommand extends OfQueue.Some {
 
     @Override
     public @Nullable Integer call() throws InterruptedException {
-        Duration patience = Given.time("--wait", wait, Duration.ZERO, HeldLeases.LONGEST_WAIT);
+        Duration patience = Given.time("--wait", wait, Duration.ZERO, TimeLimits.LONGEST_WAIT);
         checkMax(max, 1);
         var leases = new HeldLeases(server.connect(), queue, HeldLeases.USUAL, Duration.ofSeconds(30));
         leases.endOnSignal();

@@ -1,6 +1,7 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.text.TimeLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -30,8 +31,6 @@ import picocli.CommandLine.Spec;
                         + " once, also if a node fails meanwhile.",
         footer = {"", "Exit codes: 0 when all is stored; 1 when not; 2 for a wrong command line."})
 public final class SendCommand implements Callable<Integer> {
-    /** Of a delay and a time to live, as a node takes them. */
-    private static final Duration LONGEST = Duration.ofDays(366);
 
     @Parameters(index = "0", paramLabel = "QUEUE", description = "The first send makes it.")
     private String queue = "";
@@ -132,7 +131,7 @@ public final class SendCommand implements Callable<Integer> {
 
     private static void time(Map<String, String> fields, String name, @Nullable String value) {
         if (value != null) {
-            Duration unused = Given.time("--" + name, value, Duration.ZERO, LONGEST);
+            Duration unused = Given.time("--" + name, value, Duration.ZERO, TimeLimits.LONGEST_DELAY);
             fields.put(name, Payload.quoted(value));
         }
     }

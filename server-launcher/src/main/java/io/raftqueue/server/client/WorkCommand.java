@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.time.Duration;
@@ -92,7 +93,7 @@ public final class WorkCommand extends OfQueue {
 
     @Override
     public @Nullable Integer call() throws InterruptedException {
-        Duration lease = Given.time("--lease", leaseText, SHORTEST, HeldLeases.LONGEST);
+        Duration lease = Given.time("--lease", leaseText, TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE);
         Duration timeout = Given.time("--timeout", timeoutText, SHORTEST, LONGEST_TIMEOUT);
         if (parallel < 1) {
             throw CommandFailure.usage("--parallel=" + parallel + " is no number of commands: write 1 or more");
