@@ -17,7 +17,7 @@
 FROM eclipse-temurin:21-jre
 
 RUN useradd --system --uid 10001 raftqueue && install -d -o raftqueue -m 0700 /data /config
-COPY target/queue.jar /opt/queue.jar
+COPY target/queue.jar dist/jit.options /opt/
 
 # A start spends most of its time on loading classes. Java stores them here once.
 RUN java -XX:ArchiveClassesAtExit=/opt/queue.jsa -jar /opt/queue.jar demo --once
@@ -35,4 +35,4 @@ EXPOSE 3000 3001
 
 # The process is PID 1 and gets SIGTERM itself: docker stop lets it hand leadership over (10 s are enough).
 STOPSIGNAL SIGTERM
-ENTRYPOINT ["java", "-XX:SharedArchiveFile=/opt/queue.jsa", "-Xlog:cds*=off", "-XX:MaxRAMPercentage=50", "-XX:+ExitOnOutOfMemoryError", "-jar", "/opt/queue.jar"]
+ENTRYPOINT ["java", "@/opt/jit.options", "-XX:SharedArchiveFile=/opt/queue.jsa", "-Xlog:cds*=off", "-XX:MaxRAMPercentage=50", "-XX:+ExitOnOutOfMemoryError", "-jar", "/opt/queue.jar"]

@@ -78,7 +78,10 @@ class DistTest {
         Matcher line = Pattern.compile("(?m)^ENTRYPOINT \\[\"java\", (.+), \"-jar\", \"/opt/queue.jar\"]$")
                 .matcher(file("Dockerfile"));
         assertThat(line.find()).isTrue();
-        return List.of(line.group(1).replace("\"", "").split(", "));
+        return List.of(line.group(1)
+                .replace("\"", "")
+                .replace("@/opt/", "@" + Path.of("dist").toAbsolutePath() + "/")
+                .split(", "));
     }
 
     /** It asks the nodes of the other file, and trusts their authority. */

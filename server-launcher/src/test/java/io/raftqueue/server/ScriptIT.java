@@ -56,6 +56,21 @@ class ScriptIT {
         assertThat(run(SCRIPT, "-leader").code()).as("the jar's own exit code").isEqualTo(CommandFailure.USAGE);
     }
 
+    @Test
+    void aNodeGetsTheFlagsForTheCompilers() throws Exception {
+        Map<String, String> showing =
+                Map.of("XDG_CACHE_HOME", "/dev/null", "JAVA_TOOL_OPTIONS", "-XX:+PrintCommandLineFlags");
+
+        Ended node = run(showing, SCRIPT, "-leader", "-id=a", "-jmx=b");
+
+        assertThat(node.output())
+                .contains(DistTest.file("jit.options")
+                        .lines()
+                        .filter(line -> line.startsWith("-"))
+                        .toList())
+                .contains("-jmx needs -tls");
+    }
+
     /** Java would read one of its own files there, and send it. */
     @Test
     void aClosedStdinIsEmpty() throws Exception {
