@@ -75,8 +75,11 @@ public final class ConnectionPool implements AutoCloseable {
         } catch (NotSentException e) {
             throw e;
         } catch (SSLHandshakeException e) {
-            // With TLS 1.3, the first read tells that the server has refused this client.
-            throw kept == null ? new NotSentException(e) : e;
+            // With TLS 1.3, the first read tells that the server has refused this client. Without such an alert it is a
+            // connection that ended, perhaps after the request.
+            throw kept == null && String.valueOf(e.getMessage()).contains("Received fatal alert")
+                    ? new NotSentException(e)
+                    : e;
         } catch (IOException e) {
             throw connection.explained(e);
         } finally {

@@ -19,6 +19,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -167,6 +168,31 @@ class ConnectionPoolTest {
             });
 
             assertThatThrownBy(() -> get(secure, LONG, LONG)).isInstanceOf(NotSentException.class);
+        }
+    }
+
+    /** Java calls each end of a connection a failed handshake while a later one is under way, or a ticket was of no use. */
+    @Test
+    void aHandshakeAfterTheRequestSaysNothingAboutIt(@TempDir Path folder) {
+        var authority = new TestAuthority("shop");
+        Path own = authority.issue("127.0.0.1").writeTo(folder.resolve("server.pem"));
+        Path ca = TestAuthority.write(folder.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        try (NodeTls tls = NodeTls.ofServer(Tls.pem(own));
+                var secure = new ConnectionPool(pool.server(), ClientTrust.context(Tls.trust(ca)), threads)) {
+            var read = threads.submit(() -> {
+                try (Socket client = server.accept()) {
+                    var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
+                    socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+                    int first = socket.getInputStream().read();
+                    socket.startHandshake();
+                    client.shutdownOutput();
+                    client.getInputStream().readAllBytes();
+                    return first;
+                }
+            });
+
+            assertThatThrownBy(() -> get(secure, LONG, LONG)).isNotInstanceOf(NotSentException.class);
+            assertThat(read).succeedsWithin(Duration.ofMillis(LONG)).isEqualTo((int) 'G');
         }
     }
 
