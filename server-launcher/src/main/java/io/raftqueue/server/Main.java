@@ -54,7 +54,12 @@ public final class Main {
     }
 
     static CommandLine configured(CommandLine queue) {
-        return queue.setPosixClusteredShortOptionsAllowed(false)
+        queue.setPosixClusteredShortOptionsAllowed(false);
+        // For -n1, as head and tail take it. Elsewhere "send -hello" would be -h, and exit with 0.
+        for (CommandLine each : queue.getSubcommands().values()) {
+            each.setPosixClusteredShortOptionsAllowed(each.getCommandSpec().findOption('n') != null);
+        }
+        return queue
                 // Otherwise a message "@all", or "curl -d @body.json" behind "work", would become the words of a file.
                 .setExpandAtFiles(false)
                 // If a flag is repeated, the last one counts, as in Go.

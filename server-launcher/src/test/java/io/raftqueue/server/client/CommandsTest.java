@@ -163,6 +163,16 @@ class CommandsTest {
     }
 
     @Test
+    void aNumberMayStandRightBehindItsLetter() {
+        queueWith("1\n2\n3\n", "send", "near");
+
+        assertThat(queue("peek", "near", "-n2").lines()).hasSize(2);
+        assertThat(queue("receive", "-n1", "near").lines()).hasSize(1);
+        assertThat(queue("move", "near", "far", "-n1").out()).contains("{\"moved\":1}");
+        assertThat(queue("send", "near", "-hello").code()).as("it is no -h").isEqualTo(CommandFailure.USAGE);
+    }
+
+    @Test
     void whatIsRefusedNamesItsLinesAndHowToGoOn() {
         String lines = IntStream.rangeClosed(1, 1_500).mapToObj(i -> i + "\n").collect(Collectors.joining());
 
