@@ -117,7 +117,6 @@ class RoomsTest {
                         INNER + "httpclient..",
                         INNER + "heap..",
                         INNER + "text..",
-                        INNER + "tls..",
                         INNER + "net..",
                         INNER + "wire..",
                         INNER + "queue..",

@@ -7,16 +7,14 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.HttpRequest;
+import io.raftqueue.internal.httpclient.NoAnswer;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.httpclient.Refusals;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.replica.DaemonThreads;
-import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.tls.TlsTrouble;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.io.IOException;
-import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -209,7 +207,9 @@ final class Servers implements AutoCloseable {
         } catch (IOException e) {
             silent = server;
             silentSince = System.nanoTime();
-            throw new Trouble(reason(e), !(e instanceof NotSentException));
+            String why = NoAnswer.reason(
+                    e, "give the ca.pem of its cluster by tls(Tls.trust(file))", "begin its address with http://");
+            throw new Trouble(why, !(e instanceof NotSentException));
         } catch (RuntimeException | Error e) {
             throw unread(e);
         }
@@ -307,21 +307,6 @@ final class Servers implements AutoCloseable {
     /** Loaded at the first refusal: it takes longer than a client needs to start and send. */
     private static final class Problems {
         static final ObjectMapper JSON = new ObjectMapper();
-    }
-
-    private static String reason(IOException failure) {
-        if (TlsTrouble.isCause(failure)) {
-            return TlsTrouble.reason(
-                    failure,
-                    "give the ca.pem of its cluster by tls(Tls.trust(file))",
-                    "begin its address with http://");
-        } else if (failure instanceof NotSentException) {
-            return Causes.oneLine(failure);
-        } else if (failure instanceof SocketTimeoutException) {
-            return "no answer in time";
-        }
-        return "the connection ended without a whole HTTP answer, as at a Raft address (" + Causes.oneLine(failure)
-                + ")";
     }
 
     /** Asks this server from now on, if it is one of those that were given: the leader answers sooner. */

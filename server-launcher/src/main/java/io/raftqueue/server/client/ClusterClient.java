@@ -2,7 +2,6 @@ package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.internal.httpclient.HttpAnswer;
-import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
@@ -244,8 +243,7 @@ public final class ClusterClient {
                 int doubtsBefore = doubts;
                 boolean began = false;
                 try {
-                    HttpAnswer answer =
-                            node.send(server, new HttpRequest(method, path, headers, body.apply(doubts)), time);
+                    HttpAnswer answer = node.send(server, method, path, headers, body.apply(doubts), time);
                     began = true;
                     if (answer.status() < 300) {
                         return success.read(answer.withoutDeadline(SILENCE_MILLIS));

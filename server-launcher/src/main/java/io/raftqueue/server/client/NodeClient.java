@@ -7,12 +7,10 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.HttpRequest;
-import io.raftqueue.internal.httpclient.NotSentException;
+import io.raftqueue.internal.httpclient.NoAnswer;
 import io.raftqueue.internal.httpclient.Refusals;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.tls.TlsTrouble;
 import java.io.IOException;
-import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,7 +126,7 @@ public final class NodeClient {
 
     /** A header of the answer to a GET. */
     public Optional<String> header(HostPort node, String path, String name) throws IOException, InterruptedException {
-        try (HttpAnswer answer = send(node, new HttpRequest("GET", path, List.of(), new byte[0]), timeout)) {
+        try (HttpAnswer answer = send(node, "GET", path, List.of(), new byte[0], timeout)) {
             return Optional.ofNullable(answer.header(name));
         }
     }
@@ -143,20 +141,20 @@ public final class NodeClient {
 
     private Answer whole(HostPort node, String method, String path, String body)
             throws IOException, InterruptedException {
-        return Answer.of(
-                send(node, new HttpRequest(method, path, List.of(), body.getBytes(StandardCharsets.UTF_8)), timeout));
+        return Answer.of(send(node, method, path, List.of(), body.getBytes(StandardCharsets.UTF_8), timeout));
     }
 
     /** Any request, with the token. Its answer has this time too, and is to be closed. */
-    HttpAnswer send(HostPort node, HttpRequest request, Duration time) throws IOException, InterruptedException {
-        var headers = new ArrayList<>(request.headers());
+    HttpAnswer send(HostPort node, String method, String path, List<String> own, byte[] body, Duration time)
+            throws IOException, InterruptedException {
+        var headers = new ArrayList<>(own);
         if (token != null) {
             headers.addAll(List.of("Authorization", "Bearer " + token));
         }
         try {
             return pools.computeIfAbsent(node, server -> new ConnectionPool(server, tls, TIMER))
                     .send(
-                            new HttpRequest(request.method(), request.target(), headers, request.body()),
+                            new HttpRequest(method, path, headers, body),
                             (int) Math.min(Integer.MAX_VALUE, time.toMillis()),
                             time.toMillis());
         } catch (IOException e) {
@@ -168,14 +166,6 @@ public final class NodeClient {
     }
 
     public static String reason(IOException failure) {
-        if (TlsTrouble.isCause(failure)) {
-            return TlsTrouble.reason(failure, "give the ca.pem of its cluster by --ca", "leave --ca out");
-        } else if (failure instanceof NotSentException) {
-            return CommandFailure.oneLine(failure);
-        } else if (failure instanceof SocketTimeoutException) {
-            return "no answer in time";
-        }
-        return "the connection ended without an HTTP answer, as at a Raft address, or where only https is spoken: that"
-                + " needs --ca=FILE";
+        return NoAnswer.reason(failure, "give the ca.pem of its cluster by --ca", "leave --ca out");
     }
 }

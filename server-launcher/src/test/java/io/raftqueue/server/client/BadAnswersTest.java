@@ -12,7 +12,6 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.text.HostPort;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -226,12 +225,10 @@ class BadAnswersTest {
         HostPort losing = server(502, "no", 0);
         HostPort passing = server(exchange -> {
             String target = exchange.getRequestURI().toString();
-            var request = new HttpRequest(
+            NodeClient.Answer answer = ofNode(
                     exchange.getRequestMethod(),
                     target,
-                    List.of(),
                     exchange.getRequestBody().readAllBytes());
-            NodeClient.Answer answer = ofNode(request);
             if (target.equals("/queues/from") && asked.incrementAndGet() == 2) {
                 lost.release();
             }
@@ -248,11 +245,17 @@ class BadAnswersTest {
                 .containsExactly("a", "b");
     }
 
-    private static NodeClient.Answer ofNode(HttpRequest request) throws IOException {
+    private static NodeClient.Answer ofNode(String method, String target, byte[] body) throws IOException {
         Duration time = Duration.ofSeconds(30);
         try {
-            return NodeClient.Answer.of(
-                    new NodeClient(time).send(HostPort.parse(http.address(), HostPort.Use.TO_REACH), request, time));
+            return NodeClient.Answer.of(new NodeClient(time)
+                    .send(
+                            HostPort.parse(http.address(), HostPort.Use.TO_REACH),
+                            method,
+                            target,
+                            List.of(),
+                            body,
+                            time));
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

@@ -1,25 +1,39 @@
-package io.raftqueue.internal.tls;
+package io.raftqueue.internal.httpclient;
 
 import io.raftqueue.internal.text.Causes;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
 
-/** Says in plain words why a server was not reached by https, and what to do. */
-public final class TlsTrouble {
+/** Says in plain words why a request had no answer, and what to do. */
+public final class NoAnswer {
     private static final String NO_TLS = "unrecognized ssl message";
 
-    private TlsTrouble() {}
+    private NoAnswer() {}
 
     /**
-     * The reason of a failed connection.
+     * The reason of a failure of a {@link ConnectionPool}.
      *
      * @param trust says how to trust another CA
      * @param plain says how to go without https
      */
-    public static String reason(Throwable failure, String trust, String plain) {
+    public static String reason(IOException failure, String trust, String plain) {
+        if (failure instanceof SSLException || failure.getCause() instanceof SSLException) {
+            return ofTls(failure, trust, plain);
+        } else if (failure instanceof NotSentException) {
+            return Causes.oneLine(failure);
+        } else if (failure instanceof SocketTimeoutException) {
+            return "no answer in time";
+        }
+        return "no whole HTTP answer, as from a proxy that cuts it, a Raft address, or a port for https only: "
+                + Causes.oneLine(failure);
+    }
+
+    private static String ofTls(Throwable failure, String trust, String plain) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateExpiredException) {
                 return "its certificate has expired (" + cause.getMessage()
@@ -39,11 +53,6 @@ public final class TlsTrouble {
             return "it speaks plain HTTP and not https: " + plain;
         }
         return "no https connection: " + message;
-    }
-
-    /** Whether TLS is why a request failed. */
-    public static boolean isCause(Throwable failure) {
-        return failure instanceof SSLException || failure.getCause() instanceof SSLException;
     }
 
     private static boolean isAboutName(Throwable cause) {
