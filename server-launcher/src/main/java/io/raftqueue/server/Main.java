@@ -157,7 +157,9 @@ public final class Main {
         }
         if (failure.getCause() instanceof TypeConversionException conversion
                 && failure.getArgSpec() instanceof OptionSpec option) {
-            return "flag " + option.names()[0] + "=" + failure.getValue() + " is " + conversion.getMessage();
+            // Picocli's own reasons begin with the value.
+            String why = String.valueOf(conversion.getMessage()).replaceFirst("^'.*' is ", "");
+            return "flag " + option.names()[0] + "=" + failure.getValue() + " is " + why;
         }
         return String.valueOf(failure.getMessage());
     }

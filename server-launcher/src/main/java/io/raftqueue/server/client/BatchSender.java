@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -12,10 +11,8 @@ import java.util.UUID;
 /**
  * Sends batches of messages to one queue, each batch once, though its connection may break and another node may be asked.
  *
- * <p>A key for each message would do that, but a million of them fill the table of the whole cluster for ten minutes. So one
- * message of a batch has a key. If it is not known whether the batch was stored, the same key goes to another message, whose
- * content is different: then the node refuses the key if the first batch was stored, and refuses the first one if it comes
- * later. Not for several threads.
+ * <p>A key for each message would do that, but a million of them fill the table of the whole cluster for ten minutes, and a queue
+ * may forget keys sooner than the next try comes. So a batch without keys has a number. Not for several threads.
  */
 public final class BatchSender {
     /** A node takes up to 16 MiB. */
@@ -23,13 +20,14 @@ public final class BatchSender {
 
     public static final int MESSAGES = 1_000;
 
-    /** With fewer different messages, each has a key of its own. */
+    /** Fewer messages do not ask whether they are known: each has a key of its own. */
     private static final int ENOUGH = 32;
 
     private static final Set<Integer> OF_CONTENT = Set.of(400, 413, 422);
 
     private final ClusterClient client;
     private final String path;
+    private final Session session = new Session();
 
     public BatchSender(ClusterClient client, String queue) {
         this.client = client;
@@ -41,11 +39,30 @@ public final class BatchSender {
      *
      * @param messages each as an element of {@code {"messages":[…]}}, at most {@link #MESSAGES} with {@link #BYTES}
      * @param keyed whether each has a key already
-     * @return their ids; none if the first answer was lost
+     * @return their ids
      * @throws CommandFailure if they were refused, or no node can take them; it says if they may be stored all the same
      */
     public List<String> send(List<byte[]> messages, boolean keyed) throws InterruptedException {
-        return messages.isEmpty() ? List.of() : send(messages, keyed, "cli-" + UUID.randomUUID());
+        if (messages.isEmpty()) {
+            return List.of();
+        }
+        ClusterClient.Request request =
+                client.post(path).header("Content-Type", "application/json").body(body(messages));
+        NodeClient.Answer answer = (keyed ? request.repeatable() : request.in(session)).answer();
+        JsonNode stored = answer.json().path("ids");
+        if (stored.size() != messages.size()) {
+            CommandFailure refusal = request.refused(answer);
+            // What a node refuses for its content, no earlier try has stored. Any other refusal says nothing of those.
+            boolean byAllNodes = answer.problem() != null && !answer.wantsHttps();
+            throw OF_CONTENT.contains(answer.status()) && (byAllNodes || !refusal.isInDoubt())
+                    ? refusal.inDoubt(false).ofContent()
+                    : refusal;
+        }
+        var ids = new ArrayList<String>();
+        for (JsonNode id : stored) {
+            ids.add(id.asText());
+        }
+        return ids;
     }
 
     /**
@@ -56,10 +73,15 @@ public final class BatchSender {
      * @return whether they were stored now; false if they surely were before
      */
     boolean sendOnce(List<byte[]> messages, String key) throws InterruptedException {
-        if (different(messages).size() == ENOUGH && isKnown(key)) {
+        boolean few = messages.size() < ENOUGH;
+        if (!few && isKnown(key)) {
             return false;
         }
-        send(messages, false, key);
+        var marked = new ArrayList<>(messages);
+        for (int i = 0; i < (few ? messages.size() : 1); i++) {
+            marked.set(i, withKey(messages.get(i), few ? key + "-" + i : key));
+        }
+        send(marked, few);
         return true;
     }
 
@@ -78,81 +100,19 @@ public final class BatchSender {
         return "key-reused".equals(answer.problem());
     }
 
-    private List<String> send(List<byte[]> messages, boolean keyed, String key) throws InterruptedException {
-        List<Integer> different = keyed ? List.of() : different(messages);
-        boolean one = different.size() == ENOUGH;
-        ClusterClient.Request request = client.post(path)
-                .repeatable(one ? ENOUGH : Integer.MAX_VALUE)
-                .header("Content-Type", "application/json")
-                .body(doubts -> body(messages, keyed ? "" : key, one ? different.get(doubts) : -1));
-        NodeClient.Answer answer;
-        try {
-            answer = request.answer();
-        } catch (CommandFailure e) {
-            throw request.doubts() > 0 ? e.inDoubt() : e;
-        }
-        if (one && request.doubts() > 0 && "key-reused".equals(answer.problem())) {
-            return List.of();
-        }
-        JsonNode stored = answer.json().path("ids");
-        if (stored.size() != messages.size()) {
-            CommandFailure refusal = request.refused(answer);
-            // What a node refuses for its content, no earlier try has stored. Any other refusal says nothing of those.
-            boolean ofContent = OF_CONTENT.contains(answer.status());
-            boolean byAllNodes = ofContent && answer.problem() != null && !answer.wantsHttps();
-            throw request.doubts() > 0 && !byAllNodes ? refusal.inDoubt() : ofContent ? refusal.ofContent() : refusal;
-        }
-        var ids = new ArrayList<String>();
-        for (JsonNode id : stored) {
-            ids.add(id.asText());
-        }
-        return ids;
+    private static byte[] withKey(byte[] message, String key) {
+        var out = new ByteArrayOutputStream();
+        out.write(message, 0, message.length - 1);
+        out.writeBytes((",\"key\":\"" + key + "\"}").getBytes(StandardCharsets.US_ASCII));
+        return out.toByteArray();
     }
 
-    /** The places of some messages of which no two are the same. */
-    private static List<Integer> different(List<byte[]> messages) {
-        var places = new ArrayList<Integer>();
-        var seen = new ArrayList<byte[]>();
-        for (int i = 0; i < messages.size() && places.size() < ENOUGH; i++) {
-            byte[] bare = bare(messages.get(i));
-            if (seen.stream().noneMatch(other -> Arrays.equals(other, bare))) {
-                seen.add(bare);
-                places.add(i);
-            }
-        }
-        return places;
-    }
-
-    /** Without white space, which a node leaves out of JSON. */
-    private static byte[] bare(byte[] message) {
-        var bare = new ByteArrayOutputStream(message.length);
-        for (byte b : message) {
-            if (b > ' ' || b < 0) {
-                bare.write(b);
-            }
-        }
-        return bare.toByteArray();
-    }
-
-    /**
-     * The body of a request.
-     *
-     * @param key empty for none
-     * @param place of the only message that gets the key; -1 for a key for each
-     */
-    private static byte[] body(List<byte[]> messages, String key, int place) {
+    private static byte[] body(List<byte[]> messages) {
         var out = new ByteArrayOutputStream();
         out.writeBytes("{\"messages\":[".getBytes(StandardCharsets.US_ASCII));
         for (int i = 0; i < messages.size(); i++) {
-            byte[] message = messages.get(i);
             out.writeBytes(i == 0 ? new byte[0] : new byte[] {','});
-            if (key.isEmpty() || (place >= 0 && place != i)) {
-                out.writeBytes(message);
-            } else {
-                out.write(message, 0, message.length - 1);
-                String own = place < 0 && messages.size() > 1 ? key + "-" + i : key;
-                out.writeBytes((",\"key\":\"" + own + "\"}").getBytes(StandardCharsets.US_ASCII));
-            }
+            out.writeBytes(messages.get(i));
         }
         out.writeBytes("]}".getBytes(StandardCharsets.US_ASCII));
         return out.toByteArray();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Speaks to a cluster over HTTP. When a server does not answer, or cannot serve, the next one is asked; but what may have
@@ -133,11 +133,11 @@ public final class ClusterClient {
         private final String method;
         private final String path;
         private final List<String> headers = new ArrayList<>();
-        private IntFunction<byte[]> body = doubts -> new byte[0];
+        private byte[] body = {};
         private Duration time = ANSWER;
         private boolean repeatable;
-        private int mostDoubts = 1;
-        private int doubts;
+        private @Nullable Session session;
+        private boolean inDoubt;
 
         private Request(String method, String path) {
             this.method = method;
@@ -151,34 +151,29 @@ public final class ClusterClient {
         }
 
         public Request body(String text) {
-            return body(doubts -> text.getBytes(StandardCharsets.UTF_8));
+            return body(text.getBytes(StandardCharsets.UTF_8));
         }
 
-        /**
-         * A body that is another one when the request may have been done already.
-         *
-         * @param byDoubts gets the number of earlier tries that may have been done
-         */
-        Request body(IntFunction<byte[]> byDoubts) {
-            this.body = byDoubts;
+        Request body(byte[] bytes) {
+            body = bytes;
             return this;
         }
 
-        /** How many tries may have been done without an answer that says so. */
-        int doubts() {
-            return doubts;
+        /** Whether a try may have been done without an answer that says so. */
+        boolean isInDoubt() {
+            return inDoubt;
         }
 
         /** To do it twice does the same as to do it once, as with a key. */
         public Request repeatable() {
-            return repeatable(Integer.MAX_VALUE);
-        }
-
-        /** The same, until so many tries may have been done. */
-        Request repeatable(int mostDoubts) {
-            this.mostDoubts = mostDoubts;
             repeatable = true;
             return this;
+        }
+
+        /** Makes it repeatable by a number: each try gets the answer of the first one that was applied. */
+        Request in(Session session) {
+            this.session = session;
+            return repeatable();
         }
 
         /** How much longer than usual the answer may take, such as the {@code ?wait=} in the path. */
@@ -230,53 +225,66 @@ public final class ClusterClient {
 
         /** A refusal as a failure of the command: one line, with what to do. */
         public CommandFailure refused(NodeClient.Answer answer) {
-            return RefusalText.of(server(), this.toString(), repeatable, answer);
+            return RefusalText.of(server(), this.toString(), repeatable, answer).inDoubt(inDoubt);
         }
 
         /** An answer that ends while it is read is as none. */
         private <T> T send(Reading<T> success, Function<NodeClient.Answer, T> refused) throws InterruptedException {
             long end = System.nanoTime() + patience.toNanos();
             long pause = FIRST_PAUSE_MILLIS;
+            List<String> all = headers();
             for (int tries = 1; ; tries++) {
                 boolean last = tries >= servers.size() && System.nanoTime() - end >= 0;
                 HostPort server = server();
-                int doubtsBefore = doubts;
                 boolean began = false;
                 try {
-                    HttpAnswer answer = node.send(server, method, path, headers, body.apply(doubts), time);
+                    HttpAnswer answer = node.send(server, method, path, all, body, time);
                     began = true;
                     if (answer.status() < 300) {
-                        return success.read(answer.withoutDeadline(SILENCE_MILLIS));
+                        T read = success.read(answer.withoutDeadline(SILENCE_MILLIS));
+                        if (session != null) {
+                            session.served();
+                        }
+                        return read;
                     }
                     NodeClient.Answer refusal = NodeClient.Answer.of(answer);
                     boolean unknown = refusal.leavesOutcomeOpen();
-                    doubts += unknown ? 1 : 0;
-                    // After a node's 429 or 503, another server may do it, or the same one later.
-                    boolean another =
-                            unknown ? doubts < mostDoubts : refusal.status() == 429 || refusal.status() == 503;
-                    if (last || !another) {
+                    inDoubt |= unknown;
+                    if (session != null && "queue-full".equals(refusal.problem())) {
+                        inDoubt = false; // it is the answer to all tries with this number, also to later ones
+                        all = headers();
+                    }
+                    if (last || !(unknown ? repeatable : refusal.isForNow())) {
                         return refused.apply(refusal);
                     }
                 } catch (IOException e) {
-                    boolean doubtful = !(e instanceof NotSentException);
-                    doubts += doubtful ? 1 : 0;
+                    inDoubt |= !(e instanceof NotSentException);
                     String reason = began ? "it ended early: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
-                    if (!repeatable && doubtful) {
+                    if (!repeatable && inDoubt) {
                         throw CommandFailure.runtime("no answer from " + server + " to " + this + " (" + reason
                                 + "): it may have been done, so look before you repeat it");
                     }
-                    if (last || doubts == mostDoubts) {
+                    if (last) {
                         throw CommandFailure.temporary("no answer from " + server + " (" + reason
-                                + "): start a node there, or give --server the HTTP address of one that runs");
+                                        + "): start a node there, or give --server the HTTP address of one that runs")
+                                .inDoubt(inDoubt);
                     }
                 }
                 passOver(server);
-                // Proxies without nodes answer at once, and would use up the doubts long before the patience.
-                if (tries % servers.size() == 0 || (tries > servers.size() && doubts > doubtsBefore)) {
+                if (tries % servers.size() == 0) {
                     TimeUnit.MILLISECONDS.sleep(pause);
                     pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
                 }
             }
+        }
+
+        /** With a new number, if it has one. */
+        private List<String> headers() {
+            var all = new ArrayList<>(headers);
+            if (session != null) {
+                all.addAll(session.next());
+            }
+            return all;
         }
 
         @Override

@@ -61,9 +61,9 @@ public final class CommandFailure extends RuntimeException {
         return ofContent;
     }
 
-    /** The same, but what it was about may have been done. */
-    CommandFailure inDoubt() {
-        inDoubt = true;
+    /** The same, and whether what it was about may have been done. */
+    CommandFailure inDoubt(boolean mayBeDone) {
+        inDoubt = mayBeDone;
         return this;
     }
 

@@ -65,6 +65,10 @@ final class HeldLeases {
      * @param wait for the first one
      */
     List<Received> lease(int max, Duration wait) throws InterruptedException {
+        return lease(client, max, wait);
+    }
+
+    private List<Received> lease(ClusterClient by, int max, Duration wait) throws InterruptedException {
         lost = false;
         step = wait.isZero() ? Step.OTHER : Step.WAITS_FOR_SOME;
         try {
@@ -73,30 +77,30 @@ final class HeldLeases {
             }
             String query = "?max=" + max + "&wait=" + TimeText.of(wait) + "&lease=" + TimeText.of(lease);
             ClusterClient.Request request =
-                    client.post(path + "/lease" + query).repeatable().waiting(wait);
+                    by.post(path + "/lease" + query).repeatable().waiting(wait);
             NodeClient.Answer answer = request.answer();
             if (!answer.isSuccess()) {
                 throw request.refused(answer);
             }
             List<Received> some = answer.status() == 204 ? List.of() : Received.of(answer);
             held.addAll(some);
-            lost = request.doubts() > 0;
+            lost = request.isInDoubt();
             return some;
         } finally {
             step = Step.OTHER;
         }
     }
 
-    /** As {@link #lease} without a wait, but it does not pass over the messages of an answer that was lost. */
+    /** As {@link #lease} without a wait, but with patience, and it does not pass over the messages of an answer that was lost. */
     List<Received> leaseInOrder(int max) throws InterruptedException {
-        List<Received> some = lease(max, Duration.ZERO);
+        List<Received> some = lease(patient, max, Duration.ZERO);
         while (lost) {
             giveBack(some);
             long end = System.nanoTime() + 2 * lease.toNanos(); // the leases of others may never end
             while (ending == 0 && System.nanoTime() - end < 0 && mayBeLeased()) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
             }
-            some = lease(max, Duration.ZERO);
+            some = lease(patient, max, Duration.ZERO);
         }
         return some;
     }
@@ -125,11 +129,12 @@ final class HeldLeases {
      * receipts are not valid any more.
      */
     void extend(List<Received> messages) throws InterruptedException {
-        // A frozen server has to be left while another one can still extend.
+        // A frozen server has to be left while another one can still extend. The only one, such as a proxy, is asked
+        // again.
         Duration time = Duration.ofMillis(Math.max(SHORTEST_TRY_MILLIS, lease.toMillis() / 3));
         for (Received each : messages) {
             try {
-                settle(request(client, each, "extend?lease=" + TimeText.of(lease))
+                settle(request(client.patient(time), each, "extend?lease=" + TimeText.of(lease))
                         .within(time));
             } catch (CommandFailure e) {
                 if (e.isTemporary()) {

@@ -1,5 +1,6 @@
 package io.raftqueue.server.client;
 
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -10,6 +11,7 @@ import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NoAnswer;
 import io.raftqueue.internal.httpclient.Refusals;
 import io.raftqueue.internal.text.HostPort;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -75,10 +77,23 @@ public final class NodeClient {
         /** Reads all of it, and closes it. */
         static Answer of(HttpAnswer answer) throws IOException {
             try (answer) {
-                return new Answer(
-                        answer.status(),
-                        new String(answer.readAllBytes(), StandardCharsets.UTF_8),
-                        Optional.ofNullable(answer.header("Message-Id")));
+                String body = new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+                // Without a length, a proxy may have ended in good order what broke off behind it.
+                if (answer.header("Content-Length") == null
+                        && (answer.status() == 200 || answer.status() == 201)
+                        && Payload.isJson(String.valueOf(answer.header("Content-Type")))
+                        && isCut(body)) {
+                    throw new EOFException("its JSON is not whole");
+                }
+                return new Answer(answer.status(), body, Optional.ofNullable(answer.header("Message-Id")));
+            }
+        }
+
+        private static boolean isCut(String json) {
+            try {
+                return JSON.readTree(json).isMissingNode();
+            } catch (JsonProcessingException e) {
+                return e instanceof JsonParseException; // else it is over a limit of the parser
             }
         }
 
@@ -99,6 +114,11 @@ public final class NodeClient {
 
         boolean leavesOutcomeOpen() {
             return Refusals.leavesOutcomeOpen(status, json().path("type").asText(""));
+        }
+
+        /** Whether another server may do what was refused, or the same one later. */
+        boolean isForNow() {
+            return status == 408 || status == 429 || status == 503;
         }
 
         /** Whether the node hears only https at this port. */

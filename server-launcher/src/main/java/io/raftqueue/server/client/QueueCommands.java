@@ -18,6 +18,8 @@ import picocli.CommandLine.Parameters;
 public final class QueueCommands {
     private static final String CODES = "Exit codes: 0 when it is done; 1 when it fails; 2 for a wrong command line;";
 
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
     private QueueCommands() {}
 
     private static void print(Output out, String done, String name, long number) {
@@ -133,13 +135,14 @@ public final class QueueCommands {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
-            ClusterClient client = server.connect();
+            ClusterClient client = server.connect().patient(PATIENCE);
+            var session = new Session();
             long all = 0;
             long some;
-            do { // a repeated request requeues what is left
+            do {
                 some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
                                 + (id == null ? "max=" + AT_ONCE : "id=" + id))
-                        .repeatable()
+                        .in(session)
                         .json()
                         .path("requeued")
                         .asLong();
@@ -244,17 +247,18 @@ public final class QueueCommands {
                 throw CommandFailure.usage("both are " + from + ": give another queue to move to");
             }
             OfQueue.checkMax(max, 1);
-            var leases = new HeldLeases(server.connect(), from, HeldLeases.USUAL, Duration.ofSeconds(30));
+            var leases = new HeldLeases(server.connect(), from, HeldLeases.USUAL, PATIENCE);
             leases.endOnSignal();
             var progress = new Progress("messages");
             long moved = 0;
             while (moved < max) {
-                List<Received> some = leases.leaseInOrder((int) Math.min(AT_ONCE, max - moved));
-                if (some.isEmpty()) {
-                    break;
-                }
+                List<Received> some = List.of();
                 int done = 0;
                 try {
+                    some = leases.leaseInOrder((int) Math.min(AT_ONCE, max - moved));
+                    if (some.isEmpty()) {
+                        break;
+                    }
                     while (done < some.size() && leases.ending() == 0) {
                         moved += leases.settle(some.get(done), "ack", sends(some.get(done))) ? 1 : 0;
                         done++;
@@ -262,8 +266,12 @@ public final class QueueCommands {
                     }
                 } catch (CommandFailure e) {
                     progress.end();
+                    if (moved == 0 && some.isEmpty()) {
+                        throw e; // with its exit code, such as that for no queue
+                    }
+                    String count = moved + (e.isInDoubt() && !some.isEmpty() ? " or " + (moved + 1) : "");
                     throw CommandFailure.runtime(
-                            moved + " messages were moved, the others stay: " + CommandFailure.oneLine(e));
+                            count + " messages were moved, the others stay: " + CommandFailure.oneLine(e));
                 } finally {
                     leases.giveBack(some.subList(done, some.size()));
                 }

@@ -75,8 +75,16 @@ public final class ReceiveCommand extends OfQueue.Some {
         } finally {
             leases.giveBack(some.subList(printed, some.size()));
             if (printed > 0) {
-                leases.ackAll(some.subList(0, printed));
+                remove(leases, some.subList(0, printed));
             }
+        }
+    }
+
+    private static void remove(HeldLeases leases, List<Received> printed) throws InterruptedException {
+        try {
+            leases.ackAll(printed);
+        } catch (CommandFailure e) {
+            throw CommandFailure.runtime("what was printed last may be delivered again: " + CommandFailure.oneLine(e));
         }
     }
 

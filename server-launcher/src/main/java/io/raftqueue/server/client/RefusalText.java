@@ -17,16 +17,25 @@ final class RefusalText {
             String answered = server + " answered " + request + " with " + detail;
             boolean open = !repeatable && answer.leavesOutcomeOpen();
             String doubt = open ? "; it may have been done, so look before you repeat it" : "";
-            return answer.status() >= 502 && answer.status() <= 504
-                    ? CommandFailure.temporary(answered + ", as a proxy does: start the nodes behind it" + doubt)
-                    : CommandFailure.runtime(answered + ": give --server the HTTP address of a RaftQueue node" + doubt);
+            String line = answered + cureOfOther(answer.status()) + doubt;
+            boolean passes = answer.isForNow() || answer.leavesOutcomeOpen();
+            return passes ? CommandFailure.temporary(line) : CommandFailure.runtime(line);
         }
         return switch (answer.status()) {
             case 401, 403 ->
                 CommandFailure.runtime(detail + "; give the token by --token-file=FILE or in " + Login.TOKEN);
             case 404 -> CommandFailure.nothing(detail);
-            case 429, 500, 503, 504, 507 -> CommandFailure.temporary(detail + cure(answer.problem()));
+            case 408, 429, 500, 503, 504, 507 -> CommandFailure.temporary(detail + cure(answer.problem()));
             default -> CommandFailure.runtime(detail + cure(answer.problem()));
+        };
+    }
+
+    private static String cureOfOther(int status) {
+        return switch (status) {
+            case 408, 429 -> ", as a busy proxy does: try again later";
+            case 413 -> ", as a proxy does: let the proxy take requests of 16 MiB";
+            case 502, 503, 504 -> ", as a proxy does: start the nodes behind it";
+            default -> ": give --server the HTTP address of a RaftQueue node";
         };
     }
 

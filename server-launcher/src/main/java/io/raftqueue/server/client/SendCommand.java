@@ -74,9 +74,13 @@ public final class SendCommand implements Callable<Integer> {
     private final Object batchUnderWay = new Object();
     private long sent;
     private long throughLine;
+    private boolean failed;
 
     @Override
     public @Nullable Integer call() throws InterruptedException, IOException {
+        if ("".equals(key)) { // lines would have the keys of each other run with this mistake
+            throw CommandFailure.usage("--key is empty: write it, or set the variable that it comes from");
+        }
         Map<String, String> fields = fields();
         message = "-".equals(message) ? null : message; // as many programs call stdin
         var batches = new BatchSender(server.connect().patient(Duration.ofSeconds(30)), queue);
@@ -152,8 +156,10 @@ public final class SendCommand implements Callable<Integer> {
                 Runtime.getRuntime().halt(CommandFailure.RUNTIME);
             }
             synchronized (batchUnderWay) { // what is under way is stored first, so the number is right
-                complain("stopped: " + howFar());
-                Runtime.getRuntime().halt(CommandFailure.RUNTIME);
+                if (!failed) { // else the command ends anyway, and says whether that batch is in doubt
+                    complain("stopped: " + howFar());
+                    Runtime.getRuntime().halt(CommandFailure.RUNTIME);
+                }
             }
         });
         var progress = new Progress("messages");
@@ -182,6 +188,7 @@ public final class SendCommand implements Callable<Integer> {
                 try {
                     batches.send(batch, key != null);
                 } catch (CommandFailure e) {
+                    failed = true;
                     progress.end();
                     throw stopped(e, lines.number());
                 }

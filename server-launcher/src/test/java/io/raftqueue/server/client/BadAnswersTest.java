@@ -2,7 +2,6 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
@@ -27,11 +26,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -187,33 +184,6 @@ class BadAnswersTest {
         } finally {
             System.setIn(before);
         }
-    }
-
-    /** A batch can be in doubt 32 times. Proxies without nodes answer at once. */
-    private String failureOfABatch(int proxies, Duration patience) throws IOException {
-        var all = new ArrayList<HostPort>();
-        while (all.size() < proxies) {
-            all.add(server(503, "no", 0));
-        }
-        var sender = new BatchSender(new ClusterClient(all, Login.NONE).patient(patience), "doubt");
-        List<byte[]> messages = IntStream.range(0, 32)
-                .mapToObj(i -> ("{\"payload\":" + i + "}").getBytes(StandardCharsets.US_ASCII))
-                .toList();
-        return catchThrowable(() -> sender.send(messages, false)).getMessage();
-    }
-
-    @Test
-    void severalProxiesDoNotUseUpTheTriesOfABatchAtOnce() throws IOException {
-        String unused = failureOfABatch(8, Duration.ofMillis(700));
-
-        assertThat(asked).hasValueLessThan(14);
-    }
-
-    @Test
-    @Tag("slow")
-    void aBatchWithoutMoreTriesSaysWhatTheLastOneMet() throws IOException {
-        assertThat(failureOfABatch(33, Duration.ZERO)).contains("HTTP 503", "start the nodes");
-        assertThat(asked).hasValue(32);
     }
 
     /** A proxy loses the answer with the first message. That lease ends when the command has seen it. */

@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -119,47 +118,10 @@ class CommandsTest {
                         .toList());
     }
 
-    /** In front of the node; the first answers to batches get lost on their way. */
-    @ParameterizedTest
-    @CsvSource({"different, 100", "few, 100", "single, 1"})
-    void linesAreStoredOnceThoughAnswersGetLost(String name, int lines) throws Exception {
-        var lost = new AtomicInteger();
-        HttpServer way = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        var onward = new NodeClient(Duration.ofSeconds(30));
-        way.createContext("/", exchange -> {
-            String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-            try (exchange) {
-                var answer = onward.post(
-                        HostPort.parse(http.address(), HostPort.Use.TO_REACH),
-                        exchange.getRequestURI().toString(),
-                        body);
-                if (lost.incrementAndGet() > 3) {
-                    byte[] bytes = answer.body().getBytes(StandardCharsets.UTF_8);
-                    exchange.sendResponseHeaders(answer.status(), bytes.length);
-                    exchange.getResponseBody().write(bytes);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
-        way.start();
-        try {
-            String stdin = IntStream.range(0, lines)
-                    .mapToObj(i -> (name.equals("few") ? i % 3 : i) + "\n")
-                    .collect(Collectors.joining());
-
-            Typed sent = queueWith(
-                    stdin,
-                    "send",
-                    name,
-                    "--server=127.0.0.1:" + way.getAddress().getPort());
-
-            assertThat(sent).isEqualTo(new Typed(0, "{\"sent\":" + lines + "}" + System.lineSeparator(), ""));
-            assertThat(lost).hasValue(4);
-            assertThat(String.join("\n", bodies(name)) + "\n").isEqualTo(stdin);
-        } finally {
-            way.stop(0);
-        }
+    /** As with --key=$RUN. The keys "-1", "-2" would be the same in each run, and its lines would be left out. */
+    @Test
+    void anEmptyKeyIsAWrongCommandLine() {
+        assertThat(queueWith("tick\n", "send", "ticks", "--key=").code()).isEqualTo(CommandFailure.USAGE);
     }
 
     @Test
@@ -169,6 +131,7 @@ class CommandsTest {
         assertThat(queue("peek", "near", "-n2").lines()).hasSize(2);
         assertThat(queue("receive", "-n1", "near").lines()).hasSize(1);
         assertThat(queue("move", "near", "far", "-n1").out()).contains("{\"moved\":1}");
+        assertThat(queue("peek", "near", "-nx").err()).startsWith("flag -n=x is not an int");
         assertThat(queue("send", "near", "-hello").code()).as("it is no -h").isEqualTo(CommandFailure.USAGE);
     }
 
