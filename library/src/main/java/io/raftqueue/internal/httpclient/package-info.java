@@ -3,7 +3,7 @@
  *
  * <p>{@code ConnectionPool} sends an {@code HttpRequest} over one of the {@code ServerConnection}s to its server. The
  * {@code HttpAnswer} is an {@code AnswerHead} and an {@code AnswerBody}; at its end, the connection is free again.
- * {@code NotSentException} and {@code Refusals} tell whether a request that failed may have been applied, and {@code
+ * {@code NotSentException} and {@code ErrorAnswers} tell whether a request that failed may have been applied, and {@code
  * NoAnswer} why it failed.
  *
  * <p>The JDK's HttpClient is not used. It hands each request through several threads, which takes ten times as long, and all

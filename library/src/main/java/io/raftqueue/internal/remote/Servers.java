@@ -5,11 +5,11 @@ import io.raftqueue.ClosedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.httpclient.ConnectionPool;
+import io.raftqueue.internal.httpclient.ErrorAnswers;
 import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NoAnswer;
 import io.raftqueue.internal.httpclient.NotSentException;
-import io.raftqueue.internal.httpclient.Refusals;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.replica.DaemonThreads;
 import io.raftqueue.internal.text.HostPort;
@@ -273,7 +273,7 @@ final class Servers implements AutoCloseable {
         if (kind == ClientFailure.Kind.TOO_LARGE && doubtful) { // it would never pass, nor would any behind it
             return refusedAgain("HTTP " + status + ": " + detail);
         } else if (kind == ClientFailure.Kind.NOT_NOW || doubtful) {
-            boolean open = Refusals.leavesOutcomeOpen(status, problem(answer, "type", ""));
+            boolean open = ErrorAnswers.leavesOutcomeOpen(status, problem(answer, "type", ""));
             throw new Trouble("HTTP " + status + ": " + detail, open);
         }
         trouble = kind == ClientFailure.Kind.NOT_ALLOWED ? detail : "";

@@ -6,10 +6,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.internal.httpclient.ConnectionPool;
+import io.raftqueue.internal.httpclient.ErrorAnswers;
 import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NoAnswer;
-import io.raftqueue.internal.httpclient.Refusals;
 import io.raftqueue.internal.text.HostPort;
 import java.io.EOFException;
 import java.io.IOException;
@@ -113,7 +113,7 @@ public final class NodeClient {
         }
 
         boolean leavesOutcomeOpen() {
-            return Refusals.leavesOutcomeOpen(status, json().path("type").asText(""));
+            return ErrorAnswers.leavesOutcomeOpen(status, json().path("type").asText(""));
         }
 
         /** Whether another server may do what was refused, or the same one later. */

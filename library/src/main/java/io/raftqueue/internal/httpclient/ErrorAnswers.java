@@ -1,7 +1,7 @@
 package io.raftqueue.internal.httpclient;
 
 /** What an error answer says about the request. */
-public final class Refusals {
+public final class ErrorAnswers {
     private static final int SERVER_ERROR = 500;
 
     /** Who does not know the method, as a server of files, passes nothing on. */
@@ -9,7 +9,7 @@ public final class Refusals {
 
     private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
 
-    private Refusals() {}
+    private ErrorAnswers() {}
 
     /**
      * Whether the request may have been applied. Only a node knows: a proxy also says 503 when it has passed the request on, and
