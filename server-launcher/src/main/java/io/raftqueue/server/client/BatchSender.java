@@ -27,7 +27,7 @@ public final class BatchSender {
 
     private final ClusterClient client;
     private final String path;
-    private final Session session = new Session();
+    private final RequestNumbers session = new RequestNumbers();
 
     public BatchSender(ClusterClient client, String queue) {
         this.client = client;

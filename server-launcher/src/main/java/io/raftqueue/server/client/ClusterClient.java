@@ -136,7 +136,7 @@ public final class ClusterClient {
         private byte[] body = {};
         private Duration time = ANSWER;
         private boolean repeatable;
-        private @Nullable Session session;
+        private @Nullable RequestNumbers session;
         private boolean inDoubt;
 
         private Request(String method, String path) {
@@ -171,7 +171,7 @@ public final class ClusterClient {
         }
 
         /** Makes it repeatable by a number: each try gets the answer of the first one that was applied. */
-        Request in(Session session) {
+        Request in(RequestNumbers session) {
             this.session = session;
             return repeatable();
         }

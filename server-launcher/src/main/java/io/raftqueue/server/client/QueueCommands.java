@@ -136,7 +136,7 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             ClusterClient client = server.connect().patient(PATIENCE);
-            var session = new Session();
+            var session = new RequestNumbers();
             long all = 0;
             long some;
             do {
