@@ -7,6 +7,7 @@ import io.raftqueue.internal.net.PeerConnections;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jgroups.JChannel;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.raft.RaftHandle;
@@ -63,17 +64,18 @@ public final class RaftChannel implements AutoCloseable {
         channel.connect(CLUSTER);
     }
 
-    /** Tells the role listeners of jgroups-raft. Call it on the raft thread. */
-    public void roleChanged(Role role) {
-        raft.roleChanged(role);
+    /** Tells the role listeners of jgroups-raft. Call it on the raft thread, or after its end. */
+    public void roleChanged(Role from, Role to) {
+        raft.roleChanged(from, to);
     }
 
-    public RaftHandle handle() {
-        return handle;
-    }
-
-    /** The handle, if that type is asked for: who calls this need not know JGroups. */
-    public <T> @Nullable T unwrap(Class<T> type) {
+    /**
+     * The handle, if that type is asked for: who calls this need not know JGroups.
+     *
+     * @param callbacks runs its listeners, and completes its futures
+     */
+    public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
+        raft.callbacks = callbacks;
         return type.isInstance(handle) ? type.cast(handle) : null;
     }
 

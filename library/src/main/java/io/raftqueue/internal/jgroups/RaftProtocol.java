@@ -1,7 +1,10 @@
 package io.raftqueue.internal.jgroups;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import org.jgroups.Address;
 import org.jgroups.Event;
 import org.jgroups.protocols.raft.RAFT;
@@ -17,6 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftProtocol extends RAFT {
     private final RaftChannel.Node node;
+    /** Not the list of the original, which must not change while its listeners are told. */
+    private final List<RoleChange> listeners = new CopyOnWriteArrayList<>();
+
+    /** Runs the code of the program. On the raft thread, it would stop the node while it waits for anything. */
+    volatile Executor callbacks = Runnable::run;
+
+    /** Each change of role is told after the one before. */
+    private CompletableFuture<?> told = CompletableFuture.completedFuture(null);
 
     RaftProtocol(RaftChannel.Node node) {
         this.node = node;
@@ -55,8 +66,33 @@ final class RaftProtocol extends RAFT {
         return this;
     }
 
-    void roleChanged(io.raftqueue.Role role) {
-        notifyRoleChangeListeners(role(role));
+    @Override
+    public RAFT addRoleListener(RoleChange listener) {
+        listeners.add(listener);
+        return this;
+    }
+
+    @Override
+    public RAFT remRoleListener(RoleChange listener) {
+        listeners.remove(listener);
+        return this;
+    }
+
+    void roleChanged(io.raftqueue.Role from, io.raftqueue.Role to) {
+        if (role(from) != role(to)) {
+            for (RoleChange listener : listeners) {
+                told = told.handleAsync((before, failure) -> tell(listener, role(to)), callbacks);
+            }
+        }
+    }
+
+    private Role tell(RoleChange listener, Role role) {
+        try {
+            listener.roleChanged(role);
+        } catch (RuntimeException | Error e) {
+            log.warn("a role listener threw an exception; it still gets later changes", e);
+        }
+        return role;
     }
 
     /** The role for jgroups-raft, which has none for candidates and closed nodes: both are shown as followers. */
@@ -103,7 +139,12 @@ final class RaftProtocol extends RAFT {
     /** Appends an encoded {@code CommandBatch}. Callers of the queues do not use this: they have sessions. */
     @Override
     public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, Options options) {
-        return node.append(Arrays.copyOfRange(buffer, offset, offset + length));
+        var answer = new CompletableFuture<byte[]>(); // not a dependent one, which would wrap the exception
+        var unused = node.append(Arrays.copyOfRange(buffer, offset, offset + length))
+                .handleAsync(
+                        (results, e) -> e == null ? answer.complete(results) : answer.completeExceptionally(e),
+                        callbacks);
+        return answer;
     }
 
     /** Not supported: in jgroups-raft, a read can commit entries that no majority has. */

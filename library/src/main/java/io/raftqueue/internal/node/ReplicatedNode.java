@@ -340,7 +340,7 @@ public final class ReplicatedNode implements RaftNode, NodeTls.Owner, ClientServ
 
     @Override
     public <T> T unwrap(Class<T> type) {
-        T inner = replica.unwrap(type);
+        T inner = replica.unwrap(type, threads);
         if (inner == null) {
             throw new IllegalArgumentException(
                     this + " has no " + type.getName() + ": a member has an org.jgroups.raft.RaftHandle");

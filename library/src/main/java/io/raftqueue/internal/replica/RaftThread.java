@@ -9,7 +9,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +42,6 @@ final class RaftThread {
     }
 
     private final Consumer<Throwable> onFailure;
-    private LongConsumer afterBatch = now -> {};
     private volatile @Nullable Thread thread;
     private volatile boolean stopping;
 
@@ -72,9 +70,7 @@ final class RaftThread {
         this.onFailure = onFailure;
     }
 
-    /** @param afterEach called after each batch, with the time */
-    void start(String node, Core core, LongConsumer afterEach) {
-        afterBatch = afterEach;
+    void start(String node, Core core) {
         Thread raft = DaemonThreads.named("raftqueue-raft-" + node).newThread(() -> run(core));
         thread = raft;
         raft.start();
@@ -209,7 +205,6 @@ final class RaftThread {
             core.tick(now);
         }
         core.endOfBatch(now);
-        afterBatch.accept(now);
         return System.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());
     }
 

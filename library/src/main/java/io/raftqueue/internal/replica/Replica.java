@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -154,8 +155,8 @@ public interface Replica extends AutoCloseable {
         return status().leaderId() != null;
     }
 
-    /** See {@link io.raftqueue.RaftNode#unwrap}. Null when this replica has none. */
-    default <T> @Nullable T unwrap(Class<T> type) {
+    /** See {@link io.raftqueue.RaftNode#unwrap}. Null when this replica has none. {@code callbacks} runs the program's code. */
+    default <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
         return null;
     }
 

@@ -215,6 +215,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
+        world.events().batchEnded(time);
     }
 
     /** Whether this member leads, and the others can commit without its copy. */

@@ -18,6 +18,9 @@ interface ReplicaEvents {
     /** This queue has more messages than before that may leave, as applied here. */
     void arrived(String queue);
 
+    /** {@link ReplicaCore#endOfBatch} has done its work. */
+    default void batchEnded(long now) {}
+
     /** Describes the state of this node, for error messages. */
     String situation();
 

@@ -4,7 +4,6 @@ import io.raftqueue.MembershipException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.heap.HeapBudget;
@@ -35,13 +34,12 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What a replica runs on: its directory, its log, its threads, its connections and the JGroups channel around them. */
-final class ReplicaStack implements RaftChannel.Node {
+final class ReplicaStack {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStack.class);
     private static final long LEAVE_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long DRAIN_SECONDS = 5;
@@ -65,13 +63,14 @@ final class ReplicaStack implements RaftChannel.Node {
     final RaftChannel channel;
     final ReplicaCore core;
     final PublishedStatus published;
-    private volatile LongConsumer afterBatch = now -> {};
     /** The files that were in the directory before this node started. */
     private final Set<String> before;
 
     private volatile @Nullable Thread teardown;
 
-    private ReplicaStack(NodeOptions options, ReplicaEvents events, Consumer<Throwable> onFailure) throws Exception {
+    private ReplicaStack(
+            NodeOptions options, ReplicaEvents events, RaftChannel.Node node, Consumer<Throwable> onFailure)
+            throws Exception {
         this.options = options;
         this.onFailure = onFailure;
         String name = options.id().isEmpty() ? "node" : options.id();
@@ -141,14 +140,15 @@ final class ReplicaStack implements RaftChannel.Node {
             undo.add(core.heap::close);
             network.deliverTo(core);
             this.published = new PublishedStatus(core);
-            this.channel = new RaftChannel(directory.identity().name(), this, log, network.connections());
+            this.channel = new RaftChannel(directory.identity().name(), node, log, network.connections());
             undo.keep();
         }
     }
 
-    static ReplicaStack open(NodeOptions options, ReplicaEvents events, Consumer<Throwable> onFailure) {
+    static ReplicaStack open(
+            NodeOptions options, ReplicaEvents events, RaftChannel.Node node, Consumer<Throwable> onFailure) {
         try {
-            return new ReplicaStack(options, events, onFailure);
+            return new ReplicaStack(options, events, node, onFailure);
         } catch (DirectoryInUseException | WrongDirectoryException e) {
             throw new IllegalStateException(e.getMessage(), e);
         } catch (LogException e) {
@@ -175,9 +175,8 @@ final class ReplicaStack implements RaftChannel.Node {
         return given.isEmpty() ? StoredConfiguration.raftAddress(log, directory.identity()) : given;
     }
 
-    void connect(LongConsumer afterBatch) {
+    void connect() {
         log.onFailure(onFailure);
-        this.afterBatch = afterBatch;
         try {
             channel.connect();
         } catch (Exception e) {
@@ -189,40 +188,6 @@ final class ReplicaStack implements RaftChannel.Node {
     @Nullable
     String trouble(String raftAddress) {
         return network.connections().trouble(raftAddress);
-    }
-
-    @Override
-    public void start() {
-        raft.start(core.world.self().name(), core, afterBatch);
-    }
-
-    @Override
-    public void stop() {
-        raft.stop();
-    }
-
-    @Override
-    public NodeStatus status() {
-        return published.status();
-    }
-
-    @Override
-    public CompletableFuture<byte[]> append(byte[] batch) {
-        CommandCodec.decode(batch); // the log must not contain what nobody can read
-        return onRaftThread(answer -> core.engineCalls.propose(batch, answer, System.nanoTime()));
-    }
-
-    @Override
-    public CompletableFuture<byte[]> state() {
-        return onRaftThread(answer -> answer.complete(core.state().snapshot()));
-    }
-
-    private CompletableFuture<byte[]> onRaftThread(Consumer<CompletableFuture<byte[]>> task) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        raft.execute(
-                () -> task.accept(answer),
-                () -> answer.completeExceptionally(new IllegalStateException("the node is closed")));
-        return answer;
     }
 
     private void onDisk(ExecutorService executor, Runnable task) {

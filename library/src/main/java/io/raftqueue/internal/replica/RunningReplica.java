@@ -9,9 +9,11 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
+import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueFigures;
@@ -35,17 +37,19 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A replica on real disks, sockets and threads: a {@link ReplicaCore} in the JGroups stack of {@link ReplicaStack}. */
-final class RunningReplica implements Replica, ReplicaEvents {
+final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
     private static final long TICK_MILLIS = 20;
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
@@ -69,7 +73,8 @@ final class RunningReplica implements Replica, ReplicaEvents {
 
     RunningReplica(NodeOptions options) {
         this.listeners = options.listeners();
-        this.stack = Uninterruptible.supply("raftqueue-start", () -> ReplicaStack.open(options, this, this::fail));
+        this.stack =
+                Uninterruptible.supply("raftqueue-start", () -> ReplicaStack.open(options, this, this, this::fail));
         this.core = stack.core;
         this.deadline = options.deadline();
         this.published = stack.published;
@@ -94,10 +99,23 @@ final class RunningReplica implements Replica, ReplicaEvents {
 
     private void connect() {
         try {
-            stack.connect(this::afterBatch);
+            stack.connect();
         } catch (RuntimeException e) {
             stack.close();
             throw e;
+        }
+    }
+
+    @Override
+    public void start() {
+        stack.raft.start(id(), core);
+    }
+
+    @Override
+    public void stop() {
+        stack.raft.stop();
+        if (!published.closed.get()) { // so that no caller waits for a node that only seems to run
+            fail(new IllegalStateException("its JGroups channel was closed"));
         }
     }
 
@@ -115,8 +133,8 @@ final class RunningReplica implements Replica, ReplicaEvents {
         known.join();
     }
 
-    /** On the raft thread, after each batch. */
-    private void afterBatch(long now) {
+    @Override
+    public void batchEnded(long now) {
         published.post(now, false);
         String disk = core.disk.news(now);
         if (disk != null) {
@@ -197,8 +215,41 @@ final class RunningReplica implements Replica, ReplicaEvents {
     }
 
     @Override
-    public <T> @Nullable T unwrap(Class<T> type) {
-        return stack.channel.unwrap(type);
+    public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
+        return stack.channel.unwrap(type, callbacks);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> append(byte[] batch) {
+        RaftQueueException refusal = null;
+        for (Command command : CommandCodec.decode(batch).commands()) { // the log must not get what nobody can read
+            if (refusal == null) {
+                refusal = published.refusal(command, HeapRoom.growth(command, core.stored::of));
+            }
+        }
+        long now = System.nanoTime();
+        var entry = new OpenCall<byte[]>(
+                new CompletableFuture<>(), ignored -> {}, batch.length, true, now + deadline.toNanos(), now);
+        return enter(entry, refusal, call -> {
+            core.calls.left(call);
+            if (call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY)) {
+                core.engineCalls.propose(batch, call.caller, System.nanoTime());
+            }
+        });
+    }
+
+    @Override
+    public CompletableFuture<byte[]> state() {
+        return read(() -> core.state().snapshot());
+    }
+
+    /** Reads on the raft thread what only that thread may read. */
+    private <T> CompletableFuture<T> read(Supplier<T> reading) {
+        long now = System.nanoTime();
+        return enter(OpenCall.<T>read(new CompletableFuture<>(), now + deadline.toNanos(), now), null, call -> {
+            core.calls.left(call);
+            call.caller.complete(reading.get());
+        });
     }
 
     @Override
@@ -242,9 +293,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
 
     @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
-        long now = System.nanoTime();
-        return enter(OpenCall.read(new CompletableFuture<>(), now + deadline.toNanos(), now), null, call -> {
-            core.calls.left(call);
+        return read(() -> {
             QueueState state = core.state();
             QueueFigures figures = state.figures(queue);
             List<StoredMessage> messages = state.messages(queue, states, fromId, limit);
@@ -254,8 +303,8 @@ final class RunningReplica implements Replica, ReplicaEvents {
                     members.computeIfAbsent(message.holder(), core.membership::nameOf);
                 }
             }
-            call.caller.complete(new Messages(
-                    figures == null ? 0 : figures.uid(), messages, core.calendar.now(System.nanoTime()), members));
+            return new Messages(
+                    figures == null ? 0 : figures.uid(), messages, core.calendar.now(System.nanoTime()), members);
         });
     }
 
@@ -364,7 +413,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
     @Override
     public void roleChanged(Role from, Role to, long term) {
         published.post(System.nanoTime(), true);
-        stack.channel.roleChanged(to);
+        stack.channel.roleChanged(from, to);
         tell(l -> l.roleChanged(from, to, term));
     }
 
@@ -442,6 +491,7 @@ final class RunningReplica implements Replica, ReplicaEvents {
         core.engineCalls.deposed();
         core.snapshots.close(this::ended);
         core.calls.close(this::ended);
+        stack.channel.roleChanged(ReplicaCore.role(core.consensus.role()), Role.SHUTDOWN);
     }
 
     @Override

@@ -32,7 +32,7 @@ class EngineHandleTest {
     Path directory;
 
     private static RaftHandle handle(ReplicasFixture cluster, int member) {
-        return cluster.replica(member).stack.channel.handle();
+        return cluster.replica(member).unwrap(RaftHandle.class, Runnable::run);
     }
 
     @Test

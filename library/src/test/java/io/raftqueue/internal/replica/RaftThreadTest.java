@@ -32,7 +32,7 @@ class RaftThreadTest implements RaftThread.Core {
 
     @BeforeEach
     void start() {
-        raft.start("node", this, now -> {});
+        raft.start("node", this);
     }
 
     @AfterEach
