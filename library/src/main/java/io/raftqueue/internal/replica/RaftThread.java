@@ -152,11 +152,6 @@ final class RaftThread {
         try {
             task.run();
             next = endBatch(core);
-            if (!tickDeferred && System.nanoTime() - tickedAt >= LATE_NANOS) {
-                // Heartbeats may wait in its connection. It gets a moment to read them, or the leader would be missed.
-                tickedAt = System.nanoTime();
-                tickDeferred = true;
-            }
         } catch (Throwable e) {
             failed = e;
         }
@@ -200,9 +195,13 @@ final class RaftThread {
     private long endBatch(Core core) {
         long now = System.nanoTime();
         if (now - tickedAt >= TICK_NANOS) {
+            // After a stall, heartbeats wait in the queue or in a connection. They go first, or the leader would be
+            // missed.
+            tickDeferred = !tickDeferred && now - tickedAt >= LATE_NANOS;
             tickedAt = now;
-            tickDeferred = false;
-            core.tick(now);
+            if (!tickDeferred) {
+                core.tick(now);
+            }
         }
         core.endOfBatch(now);
         return System.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());

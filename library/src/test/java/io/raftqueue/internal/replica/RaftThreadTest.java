@@ -149,6 +149,21 @@ class RaftThreadTest implements RaftThread.Core {
         assertThat(Duration.ofNanos(tickTimes.element() - endedAt.get())).isGreaterThanOrEqualTo(Duration.ofMillis(10));
     }
 
+    /** A task waits for the disk too, as for a vote. Meanwhile the heartbeats of the leader queue up. */
+    @Test
+    void whatCameDuringASlowTaskRunsBeforeTimeoutsAreChecked() {
+        var ticksBetween = new CompletableFuture<Integer>();
+        raft.execute(
+                () -> {
+                    int before = ticks.get();
+                    raft.executeForPeer(() -> ticksBetween.complete(ticks.get() - before), 1, true);
+                    await().pollDelay(Duration.ofMillis(500)).until(() -> true);
+                },
+                () -> {});
+
+        assertThat(ticksBetween.join()).isZero();
+    }
+
     /** Whoever stops it closes the log next. */
     @Test
     void stopWaitsForAStandIn() throws InterruptedException {
