@@ -2,7 +2,6 @@ package io.raftqueue.internal.net;
 
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The memory for frames that are being read, shared by all connections. Members wait for memory. Other senders have a
@@ -30,12 +29,10 @@ public final class FrameMemory {
         return new FrameMemory((int) Math.max(Frames.MAX_PAYLOAD, share));
     }
 
-    /** Waits until so many bytes are free. Meanwhile, pulses tell the sender that this side is alive. */
-    void take(int length, boolean member, KeepAlive pulses) throws IOException, InterruptedException {
+    /** Waits until so many bytes are free. */
+    void take(int length, boolean member) throws IOException, InterruptedException {
         if (member) {
-            while (!ofMembers.tryAcquire(length, KeepAlive.PAUSE_NANOS, TimeUnit.NANOSECONDS)) {
-                pulses.beat();
-            }
+            ofMembers.acquire(length);
         } else if (!ofStrangers.tryAcquire(length)) {
             throw new IOException("too many senders that are not members send large frames");
         }

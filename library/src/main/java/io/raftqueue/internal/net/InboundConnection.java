@@ -26,7 +26,7 @@ final class InboundConnection {
     /** Whether the process at the other end is a member's. */
     volatile boolean member;
 
-    /** Whether its thread may be doing other work, and waiting for the disk. */
+    /** Whether its thread may be waiting for something else than bytes: for memory, the raft thread or the disk. */
     volatile boolean busy;
 
     volatile long heardAt = System.nanoTime();
@@ -73,7 +73,7 @@ final class InboundConnection {
         KeepAlive reading = pulses;
         try {
             if (busy && reading != null) {
-                reading.pulse(true);
+                reading.pulseIfDue();
             }
         } catch (IOException ended) {
             // its own thread finds that, too

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Reads an accepted connection, and sends one byte back now and then, a pulse, to show that this side is alive. The
@@ -19,8 +20,8 @@ final class KeepAlive extends FilterInputStream {
     static final int MOST_AT_ONCE = 128 << 10;
 
     private final OutputStream back;
-    private boolean pulsed;
-    private volatile long pulsedAt = System.nanoTime();
+    /** The first pulse is due at once. */
+    private final AtomicLong pulsedAt = new AtomicLong(System.nanoTime() - PAUSE_NANOS);
 
     KeepAlive(InputStream in, OutputStream back) {
         super(in);
@@ -30,14 +31,18 @@ final class KeepAlive extends FilterInputStream {
     @Override
     public int read() throws IOException {
         int one = in.read();
-        pulse(one >= 0);
+        if (one >= 0) {
+            pulseIfDue();
+        }
         return one;
     }
 
     @Override
     public int read(byte[] bytes, int from, int length) throws IOException {
         int got = in.read(bytes, from, Math.min(length, MOST_AT_ONCE));
-        pulse(got > 0);
+        if (got > 0) {
+            pulseIfDue();
+        }
         return got;
     }
 
@@ -48,21 +53,15 @@ final class KeepAlive extends FilterInputStream {
 
     /** When bytes came last, to within {@link #PAUSE_NANOS}. */
     long pulsedAt() {
-        return pulsedAt;
+        return pulsedAt.get();
     }
 
-    /** Sends a pulse, if bytes came and one is due. */
-    void pulse(boolean came) throws IOException {
+    /** For any thread. Call it directly while this side is alive, but waits before it reads on. */
+    void pulseIfDue() throws IOException {
         long now = System.nanoTime();
-        if (came && (!pulsed || now - pulsedAt >= PAUSE_NANOS)) {
-            pulsed = true;
-            pulsedAt = now;
-            beat();
+        long last = pulsedAt.get();
+        if (now - last >= PAUSE_NANOS && pulsedAt.compareAndSet(last, now)) {
+            back.write(CommandCodec.LEVEL);
         }
-    }
-
-    /** Sends a pulse. Call it directly while this side is alive, but waits before it reads on. */
-    void beat() throws IOException {
-        back.write(CommandCodec.LEVEL);
     }
 }

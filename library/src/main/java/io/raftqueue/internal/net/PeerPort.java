@@ -174,12 +174,12 @@ public final class PeerPort {
                 int length = Frames.readLength(in);
                 if (length <= FrameMemory.FREE) {
                     byte[] frame = Frames.readPayload(in, length);
-                    connection.busy = connection.member && buffer.isEmpty();
-                    listener.received(source, frame, connection.busy);
-                    connection.busy = false;
+                    connection.busy = connection.member;
+                    listener.received(source, frame, connection.member && buffer.isEmpty());
                 } else {
-                    readLarge(connection, source, in, length, pulses);
+                    readLarge(connection, source, in, length);
                 }
+                connection.busy = false;
                 connection.heardAt = System.nanoTime();
                 connection.spoke = true;
                 connection.member = connection.member || listener.isMember(source);
@@ -225,14 +225,14 @@ public final class PeerPort {
         return (int) inbound.stream().filter(c -> c.greeted && c.tls == null).count();
     }
 
-    private void readLarge(
-            InboundConnection connection, HostPort source, DataInputStream in, int length, KeepAlive pulses)
+    private void readLarge(InboundConnection connection, HostPort source, DataInputStream in, int length)
             throws IOException, InterruptedException {
         if (length > FrameMemory.MAX_OF_STRANGER) {
             awaitMember(connection, source, length);
         }
         boolean member = connection.member;
-        memory.take(length, member, pulses);
+        connection.busy = member;
+        memory.take(length, member);
         try {
             connection.socket.setSoTimeout(FRAME_TIMEOUT_MS);
             byte[] frame = Frames.readPayload(in, length);

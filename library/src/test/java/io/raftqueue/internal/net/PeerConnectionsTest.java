@@ -56,7 +56,7 @@ class PeerConnectionsTest {
             @Override
             public void received(HostPort source, byte[] frame, boolean atLeisure) {
                 received.incrementAndGet();
-                if (atLeisure) {
+                if (frame.length > 1) {
                     disk.join();
                 }
             }
@@ -131,17 +131,24 @@ class PeerConnectionsTest {
         }
     }
 
-    /** Without them, the sender would take the connection for dead after three seconds, and lose what is in it. */
+    /**
+     * Without them, the sender would take the connection for dead after three seconds, and lose what is in it. A reader waits
+     * when it stands in for the raft thread, and also when that has too much to do.
+     */
     @Test
     void pulsesGoOnWhileTheReaderWaitsForTheDisk() throws IOException {
         disk = new CompletableFuture<>();
-        try (Socket member = dial(MEMBER)) {
-            member.setSoTimeout(10_000);
-            assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
-            member.getOutputStream().write(frame(1));
-            member.getOutputStream().write(frame(1));
+        try (Socket small = dial(MEMBER);
+                Socket large = dial(MEMBER)) {
+            for (Socket member : List.of(small, large)) {
+                member.setSoTimeout(10_000);
+                assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+                member.getOutputStream().write(frame(1));
+                member.getOutputStream().write(frame(member == small ? 2 : FrameMemory.FREE + 1));
+            }
 
-            assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+            assertThat(small.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
+            assertThat(large.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
         } finally {
             disk.complete(null);
         }
