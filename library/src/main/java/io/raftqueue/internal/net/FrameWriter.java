@@ -16,6 +16,7 @@ final class FrameWriter {
 
     private ByteBuffer rest = NOTHING;
     private boolean blocked;
+    private boolean finishing;
     private @Nullable String misled;
 
     FrameWriter(Line line, FrameQueue queue, ByteBuffer buffer) {
@@ -35,7 +36,7 @@ final class FrameWriter {
     private void fill() {
         buffer.clear();
         copyRest();
-        while (buffer.remaining() >= Frames.HEADER) {
+        while (!finishing && buffer.remaining() >= Frames.HEADER) {
             FrameQueue.Frame frame = queue.poll();
             if (frame == null) {
                 break;
@@ -56,13 +57,18 @@ final class FrameWriter {
         rest = fitting == rest.remaining() ? NOTHING : rest.position(rest.position() + fitting);
     }
 
+    /** From now on it writes only what it has begun. */
+    void finish() {
+        finishing = true;
+    }
+
     /** Whether the connection took only a part of the last write. */
     boolean isBlocked() {
         return blocked;
     }
 
     boolean hasMore() {
-        return blocked || rest.hasRemaining() || !queue.isEmpty();
+        return blocked || rest.hasRemaining() || (!finishing && !queue.isEmpty());
     }
 
     /** Why the last frame was left out; null if it was not. */

@@ -110,6 +110,29 @@ final class OutboundConnection implements AutoCloseable {
         return end == null;
     }
 
+    /**
+     * Writes the frames that it has begun, and waits until the other side has read them and ends the connection. Closing at once
+     * would lose them. For the link's thread.
+     */
+    void finish() {
+        try {
+            do {
+                lock.lock();
+                try {
+                    writer.finish();
+                    pulses.expect(System.nanoTime());
+                    if (!writer.hasMore()) {
+                        line.channel().shutdownOutput();
+                    }
+                } finally {
+                    lock.unlock();
+                }
+            } while (queue.isOpen() && serve());
+        } catch (IOException e) {
+            LOG.debug("{}: {}", line.channel(), e.toString());
+        }
+    }
+
     /** Returns why the connection has ended; null if it has not. */
     private @Nullable String readPulses() {
         boolean heard = false;

@@ -151,6 +151,7 @@ public final class PeerLink {
                 trouble = serving.misled();
                 Line secured = dialer.mayBeSecured(open) ? dialer.secured() : null;
                 if (secured != null) {
+                    serving.finish();
                     return secured;
                 }
             } while (queue.isOpen() && serving.serve());

@@ -32,8 +32,8 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     private final PeerConnections connections;
     /** The number of the process at the other end of each connection. */
     private final ConcurrentMap<HostPort, Long> processes = new ConcurrentHashMap<>();
-    /** Which member uses each connection, so that its loss can be reported. */
-    private final ConcurrentMap<HostPort, UUID> heardOn = new ConcurrentHashMap<>();
+    /** Which member each of these processes is, so that its loss can be reported. */
+    private final ConcurrentMap<Long, UUID> members = new ConcurrentHashMap<>();
 
     private final DuplicateProcesses live =
             new DuplicateProcesses(server -> core().membership.isPeer(server));
@@ -175,7 +175,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         }
         Verdict verdict = live.spoke(sender, from, System.nanoTime());
         if (verdict == Verdict.HEAR) {
-            heardOn.put(source, sender);
+            members.put(from, sender);
         }
         return verdict;
     }
@@ -186,23 +186,18 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         return from != null && live.isOfMember(from);
     }
 
-    /** A member has two connections: it is lost when its process has none left. */
+    /** A member has two connections, and more while it replaces one: it is lost when its process has none left. */
     @Override
     public void ended(HostPort source) {
         verified.remove(source);
         Long from = processes.remove(source);
-        UUID peer = heardOn.remove(source);
-        if (peer == null || from == null || hears(peer, from)) {
+        if (from == null || processes.containsValue(from)) {
             return;
         }
-        if (live.ended(peer, from)) {
+        UUID peer = members.remove(from);
+        if (peer != null && live.ended(peer, from)) {
             LOG.debug("the connection from {} ended", peer);
             thread.execute(() -> core().peerLost(peer, System.nanoTime()), () -> {});
         }
-    }
-
-    private boolean hears(UUID peer, long from) {
-        return heardOn.entrySet().stream()
-                .anyMatch(e -> e.getValue().equals(peer) && Objects.equals(processes.get(e.getKey()), from));
     }
 }
