@@ -169,7 +169,8 @@ public interface RaftNode extends AutoCloseable {
 
     /**
      * Hands over leadership if this node leads, finishes requests in flight, and releases the directory. Callers that
-     * wait for a message get {@link ClosedException}. Further calls do nothing.
+     * wait for a message get {@link ClosedException}. Further calls do nothing. It waits 30 seconds for a disk that
+     * hangs; then it returns with a warning in the log, and the directory is released when the disk answers.
      */
     @Override
     void close();

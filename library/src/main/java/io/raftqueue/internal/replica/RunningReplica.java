@@ -55,6 +55,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
     private static final long MEMBERSHIP_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(30);
 
     private final List<NodeListener> listeners;
     final ReplicaStack stack;
@@ -496,31 +497,38 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void close() {
-        close(true);
+        close(true, CLOSE_PATIENCE);
     }
 
     @Override
     public void crash() {
-        close(false);
+        close(false, CLOSE_PATIENCE);
     }
 
-    private void close(boolean inGoodOrder) {
+    /** @param patience how long to wait for a disk that hangs; closing goes on without the caller then */
+    void close(boolean inGoodOrder, Duration patience) {
         if (!published.closed.compareAndSet(false, true)) {
             closeDone.join();
         } else if (stack.onTeardown()) {
             end(inGoodOrder);
         } else {
-            Uninterruptible.run("raftqueue-close-" + id(), () -> end(inGoodOrder));
+            var inTime = new CompletableFuture<Boolean>();
+            var unused = deadlines.schedule(() -> inTime.complete(false), patience.toNanos(), TimeUnit.NANOSECONDS);
+            if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> end(inGoodOrder), inTime)) {
+                LOG.warn("node {} still waits for its disk; its directory is in use until that answers", id());
+                closeDone.complete(null);
+            }
         }
     }
 
-    private void end(boolean inGoodOrder) {
+    private boolean end(boolean inGoodOrder) {
         try {
             if (inGoodOrder && published.failure.get() == null) {
                 leave();
             }
             watch.close();
             stack.close();
+            return true;
         } finally {
             endCalls("this node was closed");
             deadlines.shutdownNow();

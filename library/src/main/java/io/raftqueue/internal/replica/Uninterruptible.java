@@ -20,7 +20,11 @@ final class Uninterruptible {
 
     /** Throws unchecked exceptions of the work as they are. */
     static <T> T supply(String thread, Supplier<T> work) {
-        CompletableFuture<T> done = new CompletableFuture<>();
+        return supply(thread, work, new CompletableFuture<>());
+    }
+
+    /** @param done gets the result; whoever completes it before that ends the wait, but not the work */
+    static <T> T supply(String thread, Supplier<T> work, CompletableFuture<T> done) {
         Thread worker = DaemonThreads.named(thread).newThread(() -> {
             try {
                 done.complete(work.get());

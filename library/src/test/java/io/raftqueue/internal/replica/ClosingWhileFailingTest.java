@@ -117,6 +117,31 @@ class ClosingWhileFailingTest {
         assertThat(call).isCompletedExceptionally();
     }
 
+    @Test
+    void closingReturnsThoughTheDiskHangsAndEndsWhenItAnswers() throws Exception {
+        RunningReplica replica = alone();
+        var disk = new CompletableFuture<Void>();
+        CompletableFuture<Void> call = replica.readBarrier(ReplicasFixture.in(Duration.ofHours(1)));
+        var hangs = new CompletableFuture<Void>();
+        replica.core.world.raftThread().accept(() -> {
+            hangs.complete(null);
+            disk.join();
+        });
+        hangs.join();
+        try {
+            CompletableFuture.runAsync(() -> {
+                        replica.close(false, Duration.ofMillis(50));
+                        replica.close();
+                    })
+                    .get(20, TimeUnit.SECONDS);
+            assertThatThrownBy(this::alone).hasMessageContaining("in use");
+        } finally {
+            disk.complete(null);
+        }
+        assertThatThrownBy(call::join).hasCauseInstanceOf(RaftQueueException.class);
+        alone().crash();
+    }
+
     /** Whoever calls just then must not take it for a node that somebody closed. */
     @Test
     void aCallAtTheMomentOfTheFailureIsToldOfTheFailure() {
