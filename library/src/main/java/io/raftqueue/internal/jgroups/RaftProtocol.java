@@ -1,5 +1,6 @@
 package io.raftqueue.internal.jgroups;
 
+import io.raftqueue.MemberStatus;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +122,15 @@ final class RaftProtocol extends RAFT {
         return leader == null ? null : RaftChannel.address(leader);
     }
 
+    /** The ids of the voters. */
+    @Override
+    public List<String> members() {
+        return node.status().members().stream()
+                .filter(MemberStatus::voter)
+                .map(MemberStatus::id)
+                .toList();
+    }
+
     @Override
     public long currentTerm() {
         return node.status().term();
@@ -166,6 +176,11 @@ final class RaftProtocol extends RAFT {
 
     @Override
     public void snapshot() {
+        snapshotAsync().join();
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshotAsync() {
         throw new UnsupportedOperationException("a node takes its snapshots itself, as its log grows");
     }
 }

@@ -77,6 +77,7 @@ class EngineHandleTest {
                             .isPositive();
                 });
                 assertThat(handle.isLeader()).isEqualTo(i == leader);
+                assertThat(handle.raft().members()).containsExactlyInAnyOrder("node01", "node02", "node03");
             }
             var state = new ByteArrayOutputStream();
             own.stateMachine().writeContentTo(new DataOutputStream(state));
@@ -107,6 +108,7 @@ class EngineHandleTest {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RaftHandle handle = handle(cluster, cluster.awaitLeader());
             assertThatThrownBy(handle::snapshot).hasMessageContaining("takes its snapshots itself");
+            assertThatThrownBy(handle.raft()::snapshotAsync).hasMessageContaining("takes its snapshots itself");
             assertThatThrownBy(() -> handle.addServer("node04")).hasMessageContaining("RaftNode.join");
             assertThatThrownBy(() -> handle.removeServer("node01")).hasMessageContaining("RaftNode.remove");
             assertThatThrownBy(() -> handle.stateMachine().apply(new byte[1], 0, 1, true))
