@@ -109,7 +109,6 @@ class EngineCallbacksTest {
     @Test
     void aCallEndsAtTheDeadlineThoughTheDiskHangs() throws InterruptedException {
         start(Duration.ofMillis(100), 0);
-        long last = replica.core.log.lastIndex();
         onRaftThread(disk::join);
         CompletableFuture<byte[]> call = set();
 
@@ -117,7 +116,7 @@ class EngineCallbacksTest {
         assertThatThrownBy(call::join).hasCauseInstanceOf(NoLeaderException.class);
         disk.complete(null);
         node.awaitReady(USUAL);
-        assertThat(replica.core.log.lastIndex()).as("it was told: not applied").isEqualTo(last);
+        assertThat(node.queues()).as("it was told: not applied").isEmpty();
     }
 
     @Test
