@@ -15,10 +15,14 @@ import java.util.UUID;
  * 4.2.1).
  */
 final class Election {
+    private static final int MOST_DOUBLINGS = 3;
+
     private final Server server;
     private final Set<UUID> granted = new LinkedHashSet<>();
     private long deadline;
     private boolean yielded;
+    /** How often this server was a candidate since it last led, or heard a leader; at most {@link #MOST_DOUBLINGS}. */
+    private int campaigns;
 
     Election(Server server) {
         this.server = server;
@@ -42,6 +46,7 @@ final class Election {
     }
 
     void leaderHeard() {
+        campaigns = 0;
         yielded = false;
         restartTimer();
     }
@@ -87,16 +92,23 @@ final class Election {
         server.advanceTerm(Math.max(server.term() + 1, server.options.earliestTerm()), server.self);
         server.become(RaftRole.CANDIDATE);
         // After a split vote, the next try is soon. It begins with a pre-vote, so the term does not grow in vain.
-        long beat = server.options.heartbeatInterval().toNanos();
+        // Each try lasts twice as long as the one before, because the votes may have waited for slow disks.
+        long beat = server.options.heartbeatInterval().toNanos() << campaigns;
+        campaigns = Math.min(campaigns + 1, MOST_DOUBLINGS);
         deadline = server.randomDeadline(beat, 3 * beat);
         granted.clear();
         granted.add(server.self);
         if (won()) {
-            server.lead();
+            lead();
             return;
         }
         long last = server.storage.lastIndex();
         ask(new VoteRequest(server.term(), last, server.storage.termAt(last), transfer));
+    }
+
+    private void lead() {
+        campaigns = 0;
+        server.lead();
     }
 
     private boolean won() {
@@ -182,7 +194,7 @@ final class Election {
                 && (r.term() == server.term() || !server.rules.dropsVotesOfOtherTerms())) {
             granted.add(from);
             if (won()) {
-                server.lead();
+                lead();
             }
         }
     }

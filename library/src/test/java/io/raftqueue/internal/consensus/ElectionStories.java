@@ -3,6 +3,7 @@ package io.raftqueue.internal.consensus;
 import static io.raftqueue.internal.consensus.ReplicationStories.from;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.UUID;
 
@@ -38,6 +39,7 @@ final class ElectionStories {
                     r -> reads(r)),
             new Story("election", "a broken link to the leader starts an election within 100 ms", r -> brokenLink(r)),
             new Story("election", "a leader whose followers are gone leaves within 0.5 s", r -> followersGone(r)),
+            new Story("election", "votes that wait for slow disks elect a leader", r -> slowVotes(r)),
             new Story("election", "links that flap depose no leader", r -> flappingLinks(r)));
 
     private ElectionStories() {}
@@ -58,6 +60,35 @@ final class ElectionStories {
         c.deliverUntil(() -> !c.network.pending(1, 0), a, b);
         assertThat(a.consensus.role()).isNotEqualTo(RaftRole.LEADER);
         assertThat(a.consensus.commitIndex()).isLessThan(x);
+    }
+
+    /** A vote comes after two fsyncs, the candidate's and the voter's, of 700 ms each. */
+    private static void slowVotes(RaftRules rules) {
+        record Late(long due, int to, Envelope vote) {}
+        SimulatedCluster c = SimulatedCluster.of(3, rules);
+        var late = new ArrayDeque<Late>();
+        for (int millis = 0; millis < 15_000; millis += 20) {
+            c.advance(20);
+            while (!late.isEmpty() && late.getFirst().due() <= millis) {
+                Late first = late.removeFirst();
+                c.arrive(first.to(), first.vote());
+            }
+            for (SimulatedServer to : c.servers) {
+                for (SimulatedServer from : c.servers) {
+                    while (c.network.pending(from.slot, to.slot)) {
+                        Envelope e = c.network.poll(from.slot, to.slot, false);
+                        if (e.message() instanceof RaftMessage.VoteResponse) {
+                            late.add(new Late(millis + 1_400, to.slot, e));
+                        } else {
+                            c.arrive(to.slot, e);
+                        }
+                    }
+                }
+                to.sync();
+                to.flush();
+            }
+        }
+        assertThat(c.servers).as("a leader after 15 s").anyMatch(s -> s.consensus.role() == RaftRole.LEADER);
     }
 
     private static void logsAreCompared(RaftRules rules) {
