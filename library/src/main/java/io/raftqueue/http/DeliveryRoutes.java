@@ -223,7 +223,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         return queues.inTurn(queue, timeout, inTime -> {
             DeadLetters<EncodedMessage> dead = inTime.deadLetters();
             int requeued = id == 0 ? dead.requeueFirst(max) : dead.requeue(id) ? 1 : 0;
-            if (requeued == 0 && node.queueStats(queue.name()) == null) {
+            if (requeued == 0 && !NumberedRequest.is(call) && node.queueStats(queue.name()) == null) {
                 throw QueueRoutes.unknown(queue.name());
             }
             return Answer.json(200, "{\"requeued\":" + requeued + "}");
@@ -237,7 +237,8 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
         return queues.inTurn(queue, timeout, inTime -> {
             while (!inTime.delete(id)) {
-                List<MessageStatus<EncodedMessage>> there = inTime.inspect(EnumSet.allOf(MessageState.class), id, 1);
+                List<MessageStatus<EncodedMessage>> there =
+                        NumberedRequest.is(call) ? List.of() : inTime.inspect(EnumSet.allOf(MessageState.class), id, 1);
                 if (there.isEmpty() || there.get(0).message().id() != id) {
                     throw Problem.NOT_FOUND.refuse("there is no message " + id + " in queue " + queue.name());
                 } else if (there.get(0).state() == MessageState.LEASED) {

@@ -41,11 +41,16 @@ final class NumberedRequest {
         return numberable.numbered(number(session), Long.parseLong(request));
     }
 
+    /** Then the state's answer is all that counts: the queue may have changed since the request came first. */
+    static boolean is(Call call) {
+        return call.header(SESSION) != null || call.header(REQUEST) != null;
+    }
+
     /** Throws a refusal if the request is numbered: its client would rely on that, and repeat it. */
     static void refuse(Call call) {
-        if (call.header(SESSION) != null || call.header(REQUEST) != null) {
+        if (is(call)) {
             throw Problem.MALFORMED.refuse("this request takes no number, and nothing was done: leave " + SESSION
-                    + " and " + REQUEST + " out, and keep the number for the next send, settlement, purge or requeue");
+                    + " and " + REQUEST + " out; they are for requests that send, settle, requeue or delete messages");
         }
     }
 

@@ -13,6 +13,7 @@ import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.callbacks.RefusedRequest;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ enum Problem {
     CONFLICT(409, "conflict", "The membership does not allow this"),
     STALE(409, "stale-delivery", "The delivery is stale", StaleDeliveryException.class),
     LEASED(409, "leased", "The message is leased"),
+    SESSION_OVER(410, "session-over", "The session or its answer is not known"),
     KEY_REUSED(422, "key-reused", "The key belongs to a message with other content", KeyReusedException.class),
     TOO_LARGE(413, "too-large", "The body is too large", MessageTooLargeException.class),
     CONDITION(412, "condition", "The condition cannot be checked"),
@@ -103,6 +105,9 @@ enum Problem {
             return refusal.answer();
         }
         String detail = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+        if (cause instanceof RefusedRequest refused) {
+            return of(refused.why()).answer(detail);
+        }
         if (cause instanceof IllegalArgumentException) {
             return MALFORMED.answer(detail);
         }
@@ -117,7 +122,15 @@ enum Problem {
 
     /** Whether an answer with this status leaves open if the request was applied. */
     static boolean leavesOpen(int status) {
-        return status == 504 || status == 500;
+        return status == 504 || status == 500 || status == 410;
+    }
+
+    private static Problem of(RefusedRequest.Why why) {
+        return switch (why) {
+            case NO_SUCH_QUEUE -> NOT_FOUND;
+            case LEASED -> LEASED;
+            case SESSION_OVER -> SESSION_OVER;
+        };
     }
 
     private static Problem of(RaftQueueException known) {

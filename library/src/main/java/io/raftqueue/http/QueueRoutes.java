@@ -99,6 +99,9 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         Duration timeout = TimeParameters.timeout(call);
         Unsupported.refuseIdempotencyKey(call);
         BatchJson batch = BatchJson.of(call.takeBody());
+        if (batch.isEmpty() && NumberedRequest.is(call)) {
+            throw Problem.MALFORMED.refuse("an empty batch takes no number: the cluster would not hear of it");
+        }
         ReadAs readAs = batch.readAs();
         return queue(call, timeout)
                 .sendAllAsync(batch, message -> batch.options())
@@ -205,7 +208,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         RaftQueue<EncodedMessage> queue = queue(call, timeout);
         return inTurn(queue, timeout, inTime -> {
             long purged = dead ? inTime.deadLetters().purge() : inTime.purge();
-            if (purged == 0 && node.queueStats(queue.name()) == null) {
+            if (purged == 0 && !NumberedRequest.is(call) && node.queueStats(queue.name()) == null) {
                 throw unknown(queue.name());
             }
             return Answer.json(200, "{\"purged\":" + purged + "}");

@@ -2,17 +2,22 @@ package io.raftqueue.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Delivery;
 import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.queue.Result;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client in any language repeats what had no answer, without keys. */
 class NumberedRequestTest {
     private static final String SESSION = "5a0f5d0e-4c1b-4f5e-9d59-0a4f8e0c7b11";
+    private static final String SESSION_OVER = "may-have-been-applied:session-over";
 
     private final LoneNode lone = new LoneNode();
     private final HttpAdapter http =
@@ -48,9 +53,9 @@ class NumberedRequestTest {
         assertThat(request("DELETE /queues/orders/messages", SESSION, "3", "").text())
                 .contains("3");
         assertThat(request(send, SESSION, "4", "b").text()).contains("\"id\":\"4\"");
-        assertThat(request("DELETE /queues/orders/messages", SESSION, "3", "").status())
+        assertThat(request("DELETE /queues/orders/messages", SESSION, "3", "").text())
                 .as("a late copy purges nothing")
-                .isEqualTo(504);
+                .contains(SESSION_OVER);
         assertThat(lone.queue().size()).isEqualTo(1);
     }
 
@@ -64,6 +69,66 @@ class NumberedRequestTest {
         assertThat(lone.queue().poll()).isEqualTo("first");
         assertThat(request(send, SESSION, "1", "a").status()).isEqualTo(429);
         assertThat(request(send, SESSION + "-2", "1", "a").status()).isEqualTo(201);
+    }
+
+    /** Other answers of this status are repeated with the same number, which here would never end. */
+    @Test
+    void aFullTableOfKeysIsAsFinalAsAFullQueue() throws IOException {
+        lone.replica.nextResult.set(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
+        assertThat(request("POST /queues/orders/messages", SESSION, "1", "a").text())
+                .contains("not-applied:queue-full", "no more keys");
+    }
+
+    @Test
+    void aMessageThatWasNotThereIsNotDeletedByALateCopy() throws IOException {
+        String delete = "DELETE /queues/orders/messages/2";
+        lone.queue().send("first");
+        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(404);
+        lone.queue().send("second");
+        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(404);
+        assertThat(request(delete, SESSION, "2", "").status()).isEqualTo(204);
+        assertThat(request(delete, SESSION, "2", "").status()).isEqualTo(204);
+    }
+
+    @Test
+    void aMessageThatWasLeasedIsNotDeletedByALateCopy() throws Exception {
+        String delete = "DELETE /queues/orders/messages/1";
+        lone.queue().send("first");
+        Delivery<String> leased = lone.queue().lease();
+        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(409);
+        leased.release();
+        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(409);
+        assertThat(lone.queue().poll()).isEqualTo("first");
+        assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(409);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "DELETE /queues/orders/messages",
+                "DELETE /queues/orders/messages?state=dead",
+                "POST /queues/orders/messages:requeue?max=5"
+            })
+    void whetherTheQueueWasThereIsPartOfTheAnswer(String line) throws IOException {
+        assertThat(request(line, SESSION, "1", "").status()).isEqualTo(404);
+        lone.queue().configure(settings -> settings.maxMessages(1));
+        assertThat(request(line, SESSION, "1", "").status()).isEqualTo(404);
+        assertThat(request(line, SESSION, "2", "").status()).isEqualTo(200);
+        lone.node.deleteQueue("orders").join();
+        assertThat(request(line, SESSION, "2", "").status()).isEqualTo(200);
+    }
+
+    /** On a full disk, the failure counts without its text. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNackHasItsFirstAnswerWhateverTheDiskDoesMeanwhile(boolean fullAtFirst) throws Exception {
+        lone.queue().send("first");
+        String nack = "POST /queues/orders/deliveries/" + lone.queue().lease().receipt() + "/nack?delay=0&error=late";
+        lone.replica.full(fullAtFirst);
+        assertThat(request(nack, SESSION, "1", "").status()).isEqualTo(204);
+        assertThat(lone.queue().lease().deliveryCount()).isEqualTo(2);
+        lone.replica.full(!fullAtFirst);
+        assertThat(request(nack, SESSION, "1", "").status()).isEqualTo(204);
     }
 
     @Test
@@ -100,9 +165,12 @@ class NumberedRequestTest {
         assertThat(request(send, null, "1", "a").status()).isEqualTo(400);
         assertThat(request(send, "short", "1", "a").status()).isEqualTo(400);
         assertThat(request(send, SESSION, "0", "a").status()).isEqualTo(400);
-        assertThat(request(send, SESSION, "7", "a").status())
-                .as("a session begins with 1")
-                .isEqualTo(504);
+        assertThat(request(send, SESSION, "7", "a").text())
+                .as("a session begins with 1, and no repetition helps")
+                .contains(SESSION_OVER);
+        assertThat(request(send + ":batch", SESSION, "1", "[]").status())
+                .as("an empty batch would begin no session")
+                .isEqualTo(400);
         assertThat(lone.queue().size()).isZero();
     }
 }

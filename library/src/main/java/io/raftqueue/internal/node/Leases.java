@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -107,13 +108,14 @@ final class Leases<T> {
     }
 
     private CompletableFuture<Result> submit(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement how) {
-        CompletableFuture<Result> answer = queue.submit(command(queueUid, deliveries, how));
+        UnaryOperator<Command> place = queue.nextPlace();
+        CompletableFuture<Result> answer = queue.submit(command(queueUid, deliveries, how), place);
         if (how.error() == null) {
             return answer;
         }
         // The disk may have no room for the error's text, while the failure itself still counts.
         return answer.exceptionallyCompose(failure -> Causes.unwrapped(failure) instanceof StorageFullException
-                ? queue.submit(command(queueUid, deliveries, new Settlement(how.kind(), how.time(), null)))
+                ? queue.submit(command(queueUid, deliveries, new Settlement(how.kind(), how.time(), null)), place)
                 : CompletableFuture.failedFuture(failure));
     }
 

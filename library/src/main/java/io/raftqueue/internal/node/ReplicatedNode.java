@@ -523,14 +523,7 @@ public final class ReplicatedNode implements RaftNode, NodeTls.Owner, ClientServ
                 new OverloadedException("not applied: nothing was sent to queue " + queue
                         + ": no more keys can be kept; send without a key, or retry when their windows are over");
             case EXPIRES_FIRST -> throw expiresFirst(queue, number);
-            case NO_SUCH_SESSION, REQUEST_OVER ->
-                new OutcomeUnknownException("not applied now: queue " + queue + " got this request "
-                        + (refused.why() == Result.Refusal.NO_SUCH_SESSION
-                                ? "in a session that is not known (any more)"
-                                : "after a later one of its session")
-                        + "; whether it was applied before is not known");
-            case PASSED_OVER -> ClientService.passedOver();
-            case NO_SUCH_QUEUE, LEASED ->
+            case NO_SUCH_QUEUE, LEASED, NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
                 throw new IllegalStateException(
                         "the caller answers " + refused.why() + " of queue " + queue + " itself");
         };

@@ -9,6 +9,7 @@ import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -21,6 +22,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.callbacks.QuickCallbacks;
+import io.raftqueue.internal.callbacks.RefusedRequest;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
@@ -76,10 +78,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, Clien
     final LimitedWarnings undecodable = new LimitedWarnings(1, LOG::warn);
 
     /** Numbers the commands of this handle, if a client gave a number; else leaves them as they are. */
-    private final UnaryOperator<Command> numbering;
+    private final Supplier<UnaryOperator<Command>> numbering;
 
     ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, Duration timeout, Handle handle) {
-        this(node, name, payloads, timeout, handle, node.threads, command -> command);
+        this(node, name, payloads, timeout, handle, node.threads, UnaryOperator::identity);
     }
 
     private ReplicatedQueue(
@@ -89,7 +91,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, Clien
             Duration timeout,
             Handle handle,
             Executor answers,
-            UnaryOperator<Command> numbering) {
+            Supplier<UnaryOperator<Command>> numbering) {
         this.numbering = numbering;
         this.node = node;
         this.name = name;
@@ -243,20 +245,45 @@ final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, Clien
     }
 
     CompletableFuture<Result> submit(Command command) {
-        Command numbered = numbering.apply(command);
+        return submit(command, nextPlace());
+    }
+
+    /** Of the commands that are submitted with one place in a numbered request, the state applies only the first. */
+    UnaryOperator<Command> nextPlace() {
+        return numbering.get();
+    }
+
+    CompletableFuture<Result> submit(Command command, UnaryOperator<Command> place) {
+        Command numbered = place.apply(command);
         CompletableFuture<Result> answer = node.commands.submit(numbered, deadline());
         return numbered == command ? answer : answer.thenApply(this::ofRequest);
     }
 
-    /** The answer to a command with a number, unless it came too late to be applied. */
+    /** The answer to a command with a number. Throws the refusals that its client must be able to tell from others. */
     private Result ofRequest(Result result) {
-        if (result instanceof Result.Refused refused
-                && (refused.why() == Result.Refusal.NO_SUCH_SESSION
-                        || refused.why() == Result.Refusal.REQUEST_OVER
-                        || refused.why() == Result.Refusal.PASSED_OVER)) {
-            throw node.refusal(name, refused);
+        if (!(result instanceof Result.Refused refused)) {
+            return result;
         }
-        return result;
+        return switch (refused.why()) {
+            case NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
+                throw new RefusedRequest(
+                        RefusedRequest.Why.SESSION_OVER,
+                        (refused.why() == Result.Refusal.NO_SUCH_SESSION
+                                        ? "the session did not begin with number 1, or is forgotten"
+                                        : "the session has gone on, or the answer to this number is forgotten")
+                                + ": nothing was done now, but an earlier attempt may have been applied; begin a new"
+                                + " session with number 1");
+            case NO_SUCH_QUEUE ->
+                throw new RefusedRequest(RefusedRequest.Why.NO_SUCH_QUEUE, "there is no queue " + name);
+            case LEASED ->
+                throw new RefusedRequest(
+                        RefusedRequest.Why.LEASED, "the message is leased: delete it when the lease has ended");
+            // Not "overloaded", after which a client repeats the number: this answer stays.
+            case TOO_MANY_KEYS ->
+                throw new QueueFullException(
+                        String.valueOf(node.refusal(name, refused).getMessage()));
+            default -> result;
+        };
     }
 
     long deadline() {
@@ -572,14 +599,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, Clien
     @Override
     public RaftQueue<T> numbered(long session, long request) {
         var places = new AtomicInteger();
-        return new ReplicatedQueue<>(
-                node,
-                name,
-                payloads,
-                Duration.ofNanos(timeoutNanos),
-                handle,
-                answers,
-                command -> new ClientCommand(session, request, places.getAndIncrement(), command));
+        return new ReplicatedQueue<>(node, name, payloads, Duration.ofNanos(timeoutNanos), handle, answers, () -> {
+            int place = places.getAndIncrement();
+            return command -> new ClientCommand(session, request, place, command);
+        });
     }
 
     @Override

@@ -97,6 +97,9 @@ public class LoneReplica implements Replica {
     /** The next command of this type ends in an error at once. */
     final AtomicReference<@Nullable Class<? extends Command>> broken = new AtomicReference<>();
 
+    /** The state's answer to the next command instead of its own: for limits that take too long to reach. */
+    public final AtomicReference<@Nullable Result> nextResult = new AtomicReference<>();
+
     volatile Thread thread;
 
     LoneReplica(NodeOptions options) {
@@ -151,7 +154,7 @@ public class LoneReplica implements Replica {
     }
 
     /** The disk has no room for messages. */
-    void full(boolean full) {
+    public void full(boolean full) {
         this.full = full;
     }
 
@@ -190,7 +193,8 @@ public class LoneReplica implements Replica {
             } else if (answer.isDone()) {
                 late.accept(null); // cancelled before it cost anything
             } else {
-                answer(answer, apply(command), late);
+                Result given = nextResult.getAndSet(null);
+                answer(answer, given == null ? apply(command) : given, late);
             }
         });
         return answer;
