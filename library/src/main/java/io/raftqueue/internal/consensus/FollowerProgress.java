@@ -21,6 +21,8 @@ final class FollowerProgress {
     long next;
     /** A probe is in flight, sent at {@link #movedAt}. */
     boolean probing;
+    /** It has received entries since the last probe, so its refusals of earlier requests have all arrived. */
+    boolean receives;
     /** When entries were last sent or acknowledged. Resends are measured from here. */
     long movedAt;
 
@@ -101,6 +103,7 @@ final class FollowerProgress {
             Sent done = inFlight.removeFirst();
             inFlightEntries -= done.entries();
             inFlightBytes -= done.bytes();
+            receives = true;
             movedAt = now;
         }
         if (state == State.PROBE && toAppend && verified >= next - 1) {
@@ -121,6 +124,7 @@ final class FollowerProgress {
     void probe(long from) {
         state = State.PROBE;
         probing = false;
+        receives = false;
         next = from;
         inFlight.clear();
         inFlightEntries = 0;

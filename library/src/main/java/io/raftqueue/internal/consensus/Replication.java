@@ -104,7 +104,9 @@ final class Replication {
         if (current && r.prevIndex() <= f.match && ++f.refusals >= REFUSALS) {
             server.listener.acknowledgedIsGone(f.member, f.match);
         }
-        if (!current || r.prevIndex() <= f.match) {
+        // A follower refuses all that comes after a gap. If the repair is lost too, resendIfLost finds that out.
+        boolean late = f.state == State.REPLICATE && !f.receives;
+        if (!current || late || r.prevIndex() <= f.match) {
             return;
         }
         long hint = TermSearch.lastAtMost(

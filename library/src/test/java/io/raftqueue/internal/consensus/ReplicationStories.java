@@ -37,7 +37,8 @@ final class ReplicationStories {
                     "a write commits everywhere without waiting for time or the next write",
                     r -> commitsAtOnce(r)),
             new Story("C9", "a frozen follower stops nobody and costs a bounded window", r -> frozenFollower(r)),
-            new Story("C9", "a follower that thaws gets no entry a second time", r -> thawedFollower(r)));
+            new Story("C9", "a follower that thaws gets no entry a second time", r -> thawedFollower(r)),
+            new Story("C9", "refusals that were under way cause no second repair", r -> lateRefusals(r)));
 
     private ReplicationStories() {}
 
@@ -338,5 +339,41 @@ final class ReplicationStories {
             }
         }
         assertThat(received).as("entries that came to the follower").hasSize(10).doesNotHaveDuplicates();
+    }
+
+    /** The follower refuses all that comes after a gap, and its disk may acknowledge older entries between two refusals. */
+    private static void lateRefusals(RaftRules rules) {
+        for (int syncAt = 0; syncAt < 20; syncAt++) {
+            SimulatedCluster c = SimulatedCluster.of(3, rules);
+            SimulatedServer a = c.server(0);
+            SimulatedServer frozen = c.server(2);
+            c.elect(a);
+            frozen.paused = true;
+            c.propose(a);
+            c.propose(a);
+            c.network.poll(0, 2, true); // is lost
+            for (int i = 0; i < 3; i++) {
+                c.propose(a);
+            }
+            c.run(900);
+            frozen.paused = false;
+
+            for (int step = 0; c.network.pending(0, 2); step++) {
+                if (c.network.link(0, 2).getFirst().message() instanceof RaftMessage.AppendRequest request) {
+                    assertThat(request.entries())
+                            .as("entries that are new to the follower")
+                            .allMatch(entry -> entry.index() > frozen.storage.lastIndex());
+                }
+                c.deliverOne(0, 2);
+                if (step >= syncAt) {
+                    frozen.sync();
+                }
+                frozen.flush();
+                while (c.deliverOne(2, 0)) {
+                    a.flush();
+                }
+            }
+            assertThat(frozen.storage.lastIndex()).isEqualTo(a.storage.lastIndex());
+        }
     }
 }
