@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code server-launcher/queue}, called as people call it. */
 class ScriptIT {
@@ -56,12 +58,14 @@ class ScriptIT {
         assertThat(run(SCRIPT, "-leader").code()).as("the jar's own exit code").isEqualTo(CommandFailure.USAGE);
     }
 
-    @Test
-    void aNodeGetsTheFlagsForTheCompilers() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"-id=a", "@node.flags"})
+    void aNodeGetsTheFlagsForTheCompilers(String id) throws Exception {
+        Files.writeString(elsewhere.resolve("node.flags"), "-id=a");
         Map<String, String> showing =
                 Map.of("XDG_CACHE_HOME", "/dev/null", "JAVA_TOOL_OPTIONS", "-XX:+PrintCommandLineFlags");
 
-        Ended node = run(showing, SCRIPT, "-leader", "-id=a", "-jmx=b");
+        Ended node = run(showing, SCRIPT, id, "-leader", "-jmx=b");
 
         assertThat(node.output())
                 .contains(DistTest.file("jit.options")
