@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads messages and their options: one from headers and parameters, several from JSON. */
 final class SendJson {
-
     /** One of several headers in one. What has another equals sign or comma is taken for a part of a value. */
     private static final Pattern JOINED = Pattern.compile("[^=, ]+=[^=,]*");
 
