@@ -61,7 +61,7 @@ jobs:
         run: |
           cd server-launcher/target
           sha256sum queue.jar > queue.jar.sha256
-          gh release create "$GITHUB_REF_NAME" queue.jar queue.jar.sha256 --verify-tag --title "$GITHUB_REF_NAME" \
+          gh release create "$GITHUB_REF_NAME" queue.jar queue.jar.sha256 ../dist/jit.options --verify-tag --title "$GITHUB_REF_NAME" \
             --notes "See the [changes]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/.github/CHANGELOG.md)."
         env:
           GH_TOKEN: ${{ github.token }}

@@ -38,7 +38,6 @@ public record QueueSettings(
         boolean keepExpired,
         Duration deduplicationWindow,
         boolean paused) {
-
     /** That of settings which name the limits only: it is told by this very object. */
     private static final Duration UNNAMED_LEASE = Duration.ofSeconds(30);
 

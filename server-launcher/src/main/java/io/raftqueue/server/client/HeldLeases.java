@@ -18,8 +18,6 @@ final class HeldLeases {
     /** How long others wait for what a command had when it was killed. */
     static final Duration USUAL = Duration.ofSeconds(30);
 
-    // What a node takes.
-
     private static final Duration LAST_STEP = Duration.ofSeconds(10);
     private static final long SHORTEST_TRY_MILLIS = 1_000;
     private static final long LOOK_MILLIS = 500;

@@ -31,7 +31,6 @@ import picocli.CommandLine.Spec;
                         + " once, also if a node fails meanwhile.",
         footer = {"", "Exit codes: 0 when all is stored; 1 when not; 2 for a wrong command line."})
 public final class SendCommand implements Callable<Integer> {
-
     @Parameters(index = "0", paramLabel = "QUEUE", description = "The first send makes it.")
     private String queue = "";
 
