@@ -48,8 +48,8 @@
     <!-- Each kind of build keeps its own classes, so that a quick one never hides what a full one would refuse. -->
     <classes.directory>${project.build.directory}</classes.directory>
 
-    <!-- Groups that mvn verify leaves out; -Dgroups=campaign runs one alone. In .ci/run are slow (ordinary tests of more
-         than four seconds), campaign (rounds of random faults, load, mutants), machine (cut networks, broken disks, power cuts),
+    <!-- Groups that mvn verify leaves out; -Dgroups=campaign runs one alone. In .ci/run are slow (ordinary tests that
+         take seconds), campaign (rounds of random faults, load, mutants), machine (cut networks, broken disks, power cuts),
          stock (the released jgroups-raft beside ours) and fuzz.
          Only by name run benchmark and heavy (by the clock of a machine that has nothing else to do). -->
     <excludedGroups>slow,campaign,machine,stock,fuzz,heavy,benchmark</excludedGroups>

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The metrics library of a program has what the node has. */
@@ -22,6 +23,7 @@ class MetricTest {
     }
 
     @Test
+    @Tag("slow")
     void queuesThatComeAndGoAreFollowed() throws Exception {
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("first", PayloadCodec.string()).send("a");

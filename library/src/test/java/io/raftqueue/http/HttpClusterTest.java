@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three real nodes, spoken to by HTTP only. */
+@Tag("slow")
 class HttpClusterTest {
     @TempDir
     Path directory;
@@ -86,7 +87,6 @@ class HttpClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void aMessageThatComesWhileAWaitersNodeClosesHttpIsNeitherLostNorDeniedFalsely() throws Exception {
         long seed = System.nanoTime();
         var random = new Random(seed);
@@ -147,7 +147,6 @@ class HttpClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void joiningTwiceIsFineAndWrongJoinsChangeNothing() throws IOException {
         startCluster();
         String members = get(0, "/members").text().replaceAll("\"(lag|lastContact)\":[^,}]+", "");
@@ -178,7 +177,6 @@ class HttpClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void anElectionIsASlowAnswerAndAMinorityAnHonestOne() throws IOException {
         startCluster();
         https.get(0).close();

@@ -8,9 +8,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The same contract on a node with a log, a state and Raft behind it. */
+@Tag("slow")
 class SeedContractOnARealNodeTest extends SeedContractTest {
     @Override
     RaftNode startNode() {

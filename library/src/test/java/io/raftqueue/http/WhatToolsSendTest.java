@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * each has to get, are in {@code requests/}. On a real node.
  */
 @Timeout(180)
+@Tag("slow")
 class WhatToolsSendTest {
     private final RaftNode node = RaftNode.temporary();
     private final HttpAdapter http =

@@ -22,6 +22,7 @@ import javax.tools.DiagnosticCollector;
 import javax.tools.JavaFileObject;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Every Java example of the pages is compiled and run, with other addresses and directories. Those of the Javadoc, which show
  * parts of the same, are compiled.
  */
+@Tag("slow")
 class JavaSnippetsTest {
     private static final String BEFORE = "package io.raftqueue.pages; import java.nio.file.*; import java.time.*;"
             + " import java.util.*; import java.util.concurrent.*; import io.raftqueue.*; import io.raftqueue.codec.*;"

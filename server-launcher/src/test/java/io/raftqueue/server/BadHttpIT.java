@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Every bad request of bad-input-http.tsv against the real jar; then the node serves as if nothing had been. */
+@Tag("slow")
 class BadHttpIT {
     private static final Pattern REPEATED = Pattern.compile("\\{\\{([^*]+)\\*([0-9]+)}");
 

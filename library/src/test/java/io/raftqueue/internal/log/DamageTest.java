@@ -8,9 +8,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A stopped node's files are damaged: what was acknowledged is found as it was, or the node says why it does not start. */
+@Tag("slow")
 class DamageTest {
     private static String anyFile(SimulatedDisk disk, Random random) {
         List<String> names = disk.list();

@@ -8,9 +8,11 @@ import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The disk answers with errors: at every operation of a run, and in the places that matter most. */
+@Tag("slow")
 class DiskErrorTest {
     private static final int STEPS = 60;
     private static final int SEQUENCES = 400;

@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever commands came: a snapshot's index of their bodies can be read again, and leads to each of them. More with -Dseeds=N. */
@@ -41,6 +42,7 @@ class RestartAfterEveryCommandTest {
     private final Set<Class<?>> applied = new HashSet<>();
 
     @Test
+    @Tag("slow")
     void everyBodyIsFoundAfterIt() {
         for (long seed = 1; seed <= Integer.getInteger("seeds", 6); seed++) {
             Run run = new Run(seed);

@@ -116,6 +116,7 @@ class RunListTest {
     }
 
     @Test
+    @Tag("slow")
     void tenMillionMessagesFitIntoTensOfMegabytes() {
         Random random = new Random(1);
         RunList regular = new RunList();

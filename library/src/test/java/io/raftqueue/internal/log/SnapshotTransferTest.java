@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A member that lags gets the newest snapshot with all bodies, piece by piece, and installs it at once or not at all. */
+@Tag("slow")
 class SnapshotTransferTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
@@ -56,7 +57,6 @@ class SnapshotTransferTest {
     }
 
     @Test
-    @Tag("slow")
     void anEmptyNodeBecomesEqualAndStaysSo() {
         QueueStory leader = leader();
         for (int pieceBytes : new int[] {1, 7, 1000, 1 << 20}) {
@@ -372,7 +372,6 @@ class SnapshotTransferTest {
 
     /** An fsync that found no room has lost what was written, and the next one would succeed without it. */
     @Test
-    @Tag("slow")
     void aDeviceThatIsFullBetweenTwoFilesDelaysTheTransferOnly() {
         QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
         for (int i = 0; i < 70; i++) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,6 +71,7 @@ class LinkOverTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void aPlainConnectionIsReplacedOnceTheOtherSideSpeaksTlsAndNoFrameIsCut() throws Exception {
         byte[] large = new byte[1 << 20];
         link.send(large);

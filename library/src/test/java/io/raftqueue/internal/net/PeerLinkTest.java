@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -223,6 +224,7 @@ class PeerLinkTest {
     }
 
     @Test
+    @Tag("slow")
     void aConnectionThatIsReadStays() throws Exception {
         long until = System.nanoTime() + Duration.ofSeconds(5).toNanos();
         link.send(new byte[10]);

@@ -38,11 +38,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What users give us may fail in any way, wait, or make no sense: that costs no message, and harms nobody else. */
 @Timeout(60)
+@Tag("slow")
 class HostileCodeTest {
     private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
 

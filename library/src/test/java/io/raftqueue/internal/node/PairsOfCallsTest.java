@@ -82,6 +82,7 @@ class PairsOfCallsTest {
     }
 
     @Test
+    @Tag("slow")
     void eachCallIsOneStep() throws Exception {
         try (RaftNode node = RaftNode.builder()
                 .standalone()

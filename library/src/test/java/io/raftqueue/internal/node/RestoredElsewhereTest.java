@@ -15,12 +15,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup of a running cluster becomes another cluster, while the first one goes on. */
 @Timeout(180)
+@Tag("slow")
 class RestoredElsewhereTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

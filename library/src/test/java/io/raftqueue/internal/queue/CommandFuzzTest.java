@@ -13,12 +13,14 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whatever the bytes, reading them gives a value or a {@link MalformedBytesException}; and since every value has one
  * spelling only, bytes that are read are written again as they were. Seeded: the seed of a failure is in its message.
  */
+@Tag("slow")
 class CommandFuzzTest {
     private static final int ROUNDS = 60_000;
 

@@ -111,6 +111,7 @@ class KeysTest {
 
     /** Strangers choose keys, and can look for such whose marks begin alike. */
     @Test
+    @Tag("slow")
     void marksThatBeginAlikeAreFoundAsFastAsOthers() {
         KeyTable table = new KeyTable(new KeyPlaces());
         assertTimeoutPreemptively(Duration.ofSeconds(20), () -> {

@@ -16,11 +16,13 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rules of deliveries that show with many messages only; the scripts tell the others. */
+@Tag("slow")
 class ManyDeliveriesTest {
     private final QueueState state = new QueueState();
     private long time;

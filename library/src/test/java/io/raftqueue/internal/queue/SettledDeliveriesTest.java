@@ -49,6 +49,7 @@ class SettledDeliveriesTest {
 
     /** Some are leased for hours, some again and again, and hours may pass between two entries. */
     @Test
+    @Tag("slow")
     void anAckCanBeRepeatedForTwentyMinutesAndWhatWasNoneNeverCountsAsOne() {
         for (long seed = 0; seed < 24; seed++) {
             settled = new SettledDeliveries();
@@ -158,6 +159,7 @@ class SettledDeliveriesTest {
     }
 
     @Test
+    @Tag("slow")
     void whenThereAreTooManyTheOldestAreForgottenFirst() {
         List<Long> sent = LongStream.rangeClosed(1, 100).boxed().toList();
         int many = 100_000;
@@ -181,6 +183,7 @@ class SettledDeliveriesTest {
 
     /** A purge settles a million neighbours with one command, and a new level takes over as many: all others wait. */
     @Test
+    @Tag("slow")
     void neighboursAreFoundWithoutASearchForEachOne() {
         int many = 100_000;
         long[] compared = {0};

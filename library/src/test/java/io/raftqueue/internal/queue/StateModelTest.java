@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -60,6 +61,7 @@ class StateModelTest {
     /** These stories would notice each of these defects in the state, were it there. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Tag("slow")
     void aWrongRuleIsNoticed(Mistake mistake) {
         assertThat(seeds(40)).as("seeds that notice it").anyMatch(seed -> {
             try {
@@ -90,6 +92,7 @@ class StateModelTest {
     /** The rules of the second release, which lost something beyond these limits. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RIGHT")
+    @Tag("slow")
     void aRuleThatLosesSomethingBeyondALimitIsNoticed(TinyLimits rules) {
         assertThat(seeds(100)).as("seeds that notice it").anyMatch(seed -> {
             try {
@@ -611,6 +614,7 @@ class StateModelTest {
     }
 
     @Test
+    @Tag("slow")
     void damagedSnapshotsAreRefusedOrReadAsTheyStand() {
         Run run = new Run(1, Mistake.NONE);
         run.play();

@@ -14,12 +14,14 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Every promise that has a duration, while all members stop and start again and again, idle and busy, on wall clocks that go
  * on. {@code -Ddurations.seeds=1000} plays more schedules, {@code -Ddurations.seed=7} begins with that one.
  */
+@Tag("slow")
 class DurationsSimulationTest {
     private static final int STEPS = 60;
 

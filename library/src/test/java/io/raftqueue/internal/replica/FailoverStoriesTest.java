@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What calls under way live through when nodes stop, fail and are closed. */
 @Timeout(180)
+@Tag("slow")
 class FailoverStoriesTest {
     @TempDir
     Path directory;
@@ -230,7 +231,6 @@ class FailoverStoriesTest {
     }
 
     @Test
-    @Tag("slow")
     void aNodeWhoseDiskFailsFailsItsCallsAndTheOthersGoOn() throws Exception {
         CompletableFuture<Throwable> told = new CompletableFuture<>();
         NodeListener listener = new NodeListener() {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Who comes in, and who does not: on real nodes over loopback. */
 @Timeout(180)
+@Tag("slow")
 class JoiningStoriesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -49,7 +50,6 @@ class JoiningStoriesTest {
     }
 
     @Test
-    @Tag("slow")
     void aRefusedJoinSaysWhyAndChangesNothing() throws Exception {
         try (var cluster = new ClusterFixture(directory, 5)) {
             RaftNode first = cluster.bootstrap();

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Who goes, who comes back, who moves: on real nodes over loopback. */
 @Timeout(180)
+@Tag("slow")
 class MembershipStoriesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -91,7 +92,6 @@ class MembershipStoriesTest {
     }
 
     @Test
-    @Tag("slow")
     void aRemovalThatWouldCostTheMajorityIsRefused() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Members come back with their directories and without their addresses. */
 @Timeout(180)
+@Tag("slow")
 class MovedMembersStoriesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -41,7 +42,6 @@ class MovedMembersStoriesTest {
 
     /** Containers, say, whose addresses were given out anew. */
     @Test
-    @Tag("slow")
     void twoMembersTakeEachOthersAddressesAndTheLeaderDies() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();
@@ -67,7 +67,6 @@ class MovedMembersStoriesTest {
     }
 
     @Test
-    @Tag("slow")
     void twoMembersThatTookEachOthersAddressesFindEachOtherWithoutTheThird() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).send("kept");

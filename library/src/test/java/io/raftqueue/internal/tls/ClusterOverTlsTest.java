@@ -80,6 +80,7 @@ class ClusterOverTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void threeNodesReplicateAndAFourthJoinsByItsCertificate() throws Exception {
         List<Integer> ports = startThree();
         RaftQueue<byte[]> queue = nodes.get(0).queue("orders", PayloadCodec.bytes());
@@ -115,6 +116,7 @@ class ClusterOverTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void aNodeWithoutACertificateSaysWhyItStaysOutside() {
         List<Integer> ports = FreePorts.of(2);
         start(builder("node01", shop.member("node01"))
@@ -189,6 +191,7 @@ class ClusterOverTlsTest {
     }
 
     @Test
+    @Tag("slow")
     void aCertificateThatExpiresSoonIsToldInTheLog() {
         Instant soon = Instant.now().plus(Duration.ofDays(10)).plusSeconds(600);
         try (var told = new LoggedLines(NodeTls.class)) {

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Who is let in at the Raft port of a node with certificates, and what its log says of the others. */
 @Timeout(120)
+@Tag("slow")
 class StrangersAtTheRaftPortTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
 
@@ -189,7 +190,6 @@ class StrangersAtTheRaftPortTest {
 
     /** A connection ends when its certificate does. */
     @Test
-    @Tag("slow")
     void aCertificateThatExpiresEndsItsConnection() throws Exception {
         Instant end = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(4);
         try (Socket socket = dial(context(SHOP.issue(end.minusSeconds(60), end, "urn:raftqueue:shop:node02")))) {
@@ -249,7 +249,6 @@ class StrangersAtTheRaftPortTest {
 
     /** They have no certificate, and all the time in the world. */
     @Test
-    @Tag("slow")
     void strangersWhoBeginHandshakesKeepNoMemberOut() throws Exception {
         byte[] beginning = {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3};
         var open = new ConcurrentLinkedQueue<Socket>();
