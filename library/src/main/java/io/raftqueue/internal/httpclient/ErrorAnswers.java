@@ -8,6 +8,7 @@ public final class ErrorAnswers {
     private static final int NOT_IMPLEMENTED = 501;
 
     private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
+    private static final String MAY_HAVE_BEEN_APPLIED = "urn:raftqueue:may-have-been-applied:";
 
     private ErrorAnswers() {}
 
@@ -18,6 +19,7 @@ public final class ErrorAnswers {
      * @param type of the problem in the body; empty if there is none
      */
     public static boolean leavesOutcomeOpen(int status, String type) {
-        return status >= SERVER_ERROR && status != NOT_IMPLEMENTED && !type.startsWith(NOT_APPLIED);
+        return type.startsWith(MAY_HAVE_BEEN_APPLIED)
+                || (status >= SERVER_ERROR && status != NOT_IMPLEMENTED && !type.startsWith(NOT_APPLIED));
     }
 }

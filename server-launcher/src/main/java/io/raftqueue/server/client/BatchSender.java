@@ -4,9 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends batches of messages to one queue, each batch once, though its connection may break and another node may be asked.
@@ -29,16 +31,22 @@ public final class BatchSender {
     private final String path;
     private final RequestNumbers session = new RequestNumbers();
 
+    /** The last batch, if it ended in doubt. */
+    private ClusterClient.@Nullable Request open;
+
+    private byte[] openBody = {};
+
     public BatchSender(ClusterClient client, String queue) {
         this.client = client;
         this.path = ClusterClient.queue(queue) + "/messages:batch";
     }
 
     /**
-     * Stores all or none, and returns when they are stored.
+     * Stores all or none, and returns when they are stored. The same messages right after a failure in doubt are another try of
+     * that batch.
      *
      * @param messages each as an element of {@code {"messages":[…]}}, at most {@link #MESSAGES} with {@link #BYTES}
-     * @param keyed whether each has a key already
+     * @param keyed whether each has a key, and that shall do without a number
      * @return their ids
      * @throws CommandFailure if they were refused, or no node can take them; it says if they may be stored all the same
      */
@@ -46,11 +54,30 @@ public final class BatchSender {
         if (messages.isEmpty()) {
             return List.of();
         }
+        byte[] body = body(messages);
+        ClusterClient.Request request = open != null && Arrays.equals(body, openBody) ? open : request(body, keyed);
+        open = null;
+        try {
+            return ids(request, messages.size());
+        } catch (CommandFailure e) {
+            if (e.isInDoubt()) {
+                open = request;
+                openBody = body;
+            }
+            throw e;
+        }
+    }
+
+    private ClusterClient.Request request(byte[] body, boolean keyed) {
         ClusterClient.Request request =
-                client.post(path).header("Content-Type", "application/json").body(body(messages));
-        NodeClient.Answer answer = (keyed ? request.repeatable() : request.in(session)).answer();
+                client.post(path).header("Content-Type", "application/json").body(body);
+        return keyed ? request.repeatable() : request.in(session);
+    }
+
+    private static List<String> ids(ClusterClient.Request request, int count) throws InterruptedException {
+        NodeClient.Answer answer = request.answer();
         JsonNode stored = answer.json().path("ids");
-        if (stored.size() != messages.size()) {
+        if (stored.size() != count) {
             CommandFailure refusal = request.refused(answer);
             // What a node refuses for its content, no earlier try has stored. Any other refusal says nothing of those.
             boolean byAllNodes = answer.problem() != null && !answer.wantsHttps();
@@ -81,7 +108,7 @@ public final class BatchSender {
         for (int i = 0; i < (few ? messages.size() : 1); i++) {
             marked.set(i, withKey(messages.get(i), few ? key + "-" + i : key));
         }
-        send(marked, few);
+        send(marked, false);
         return true;
     }
 

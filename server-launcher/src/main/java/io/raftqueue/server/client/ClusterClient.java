@@ -128,7 +128,7 @@ public final class ClusterClient {
         T read(HttpAnswer answer) throws IOException;
     }
 
-    /** A request that is not sent yet. For one thread, and to be sent once. */
+    /** A request that is not sent yet. For one thread. Sent again after a failure in doubt, it keeps its number. */
     public final class Request {
         private final String method;
         private final String path;
@@ -137,6 +137,7 @@ public final class ClusterClient {
         private Duration time = ANSWER;
         private boolean repeatable;
         private @Nullable RequestNumbers session;
+        private List<String> number = List.of();
         private boolean inDoubt;
 
         private Request(String method, String path) {
@@ -232,13 +233,15 @@ public final class ClusterClient {
         private <T> T send(Reading<T> success, Function<NodeClient.Answer, T> refused) throws InterruptedException {
             long end = System.nanoTime() + patience.toNanos();
             long pause = FIRST_PAUSE_MILLIS;
-            List<String> all = headers();
+            if (!inDoubt) {
+                takeNumber();
+            }
             for (int tries = 1; ; tries++) {
                 boolean last = tries >= servers.size() && System.nanoTime() - end >= 0;
                 HostPort server = server();
                 boolean began = false;
                 try {
-                    HttpAnswer answer = node.send(server, method, path, all, body, time);
+                    HttpAnswer answer = node.send(server, method, path, allHeaders(), body, time);
                     began = true;
                     if (answer.status() < 300) {
                         T read = success.read(answer.withoutDeadline(SILENCE_MILLIS));
@@ -252,9 +255,10 @@ public final class ClusterClient {
                     inDoubt |= unknown;
                     if (session != null && "queue-full".equals(refusal.problem())) {
                         inDoubt = false; // it is the answer to all tries with this number, also to later ones
-                        all = headers();
+                        session.served();
+                        takeNumber();
                     }
-                    if (last || !(unknown ? repeatable : refusal.isForNow())) {
+                    if (last || refusal.isSessionOver() || !(unknown ? repeatable : refusal.isForNow())) {
                         return refused.apply(refusal);
                     }
                 } catch (IOException e) {
@@ -278,12 +282,13 @@ public final class ClusterClient {
             }
         }
 
-        /** With a new number, if it has one. */
-        private List<String> headers() {
+        private void takeNumber() {
+            number = session == null ? List.of() : session.next();
+        }
+
+        private List<String> allHeaders() {
             var all = new ArrayList<>(headers);
-            if (session != null) {
-                all.addAll(session.next());
-            }
+            all.addAll(number);
             return all;
         }
 

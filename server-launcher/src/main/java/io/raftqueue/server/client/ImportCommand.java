@@ -175,7 +175,8 @@ public final class ImportCommand implements Callable<Integer> {
                 }
                 if (!e.isOfContent()) {
                     throw CommandFailure.runtime(CommandFailure.oneLine(e) + "; " + stored
-                            + " messages were stored: repeat the import, and they are not stored again");
+                            + " messages were stored: a repeated import leaves out what was stored within the last 10"
+                            + " minutes, or within the deduplicationWindow of its queue");
                 }
                 refuse(batch, key, e);
                 break;
@@ -195,7 +196,7 @@ public final class ImportCommand implements Callable<Integer> {
             known += isNew ? 0 : batch.messages.size();
             return;
         }
-        for (String id : batch.sender.send(batch.messages, true)) {
+        for (String id : batch.sender.send(batch.messages, false)) { // the queue may keep no keys
             boolean isNew = Long.parseLong(id) > batch.lastId; // else its key is that of an earlier message
             stored += isNew ? 1 : 0;
             known += isNew ? 0 : 1;

@@ -121,6 +121,11 @@ public final class NodeClient {
             return status == 408 || status == 429 || status == 503;
         }
 
+        /** Whether the cluster has forgotten what became of a numbered request: no other try would tell. */
+        boolean isSessionOver() {
+            return "session-over".equals(problem());
+        }
+
         /** Whether the node hears only https at this port. */
         public boolean wantsHttps() {
             return json().path("type").asText("").endsWith(":use-https");

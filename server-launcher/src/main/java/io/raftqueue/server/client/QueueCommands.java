@@ -140,16 +140,32 @@ public final class QueueCommands {
             long all = 0;
             long some;
             do {
-                some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
-                                + (id == null ? "max=" + AT_ONCE : "id=" + id))
-                        .in(session)
-                        .json()
-                        .path("requeued")
-                        .asLong();
+                try {
+                    some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
+                                    + (id == null ? "max=" + AT_ONCE : "id=" + id))
+                            .in(session)
+                            .json()
+                            .path("requeued")
+                            .asLong();
+                } catch (CommandFailure e) {
+                    throw stopped(e, all);
+                }
                 all += some;
             } while (id == null && some == AT_ONCE);
             print(server.output(), "messages are ready again", "requeued", all);
             return all == 0 ? CommandFailure.NOTHING : 0;
+        }
+
+        private static CommandFailure stopped(CommandFailure cause, long done) {
+            // "No such queue" is the answer to all tries with this number.
+            boolean inDoubt = cause.isInDoubt() && cause.exitCode() != CommandFailure.NOTHING;
+            if (done == 0 && !inDoubt) {
+                return cause;
+            }
+            String howFar = done == 0
+                    ? "messages may be ready again or not"
+                    : done + " messages are ready again" + (inDoubt ? ", and perhaps more" : "");
+            return CommandFailure.runtime(howFar + ": " + CommandFailure.oneLine(cause));
         }
     }
 

@@ -13,6 +13,9 @@ final class RefusalText {
             return CommandFailure.runtime(server + " speaks https: add --ca=FILE, the ca.pem of its cluster, and"
                     + " --token-file=FILE if it asks for tokens");
         }
+        if (answer.isSessionOver()) { // its detail is for those who number requests themselves
+            return CommandFailure.runtime("the cluster has forgotten what became of " + request);
+        }
         if (answer.problem() == null) {
             String answered = server + " answered " + request + " with " + detail;
             boolean open = !repeatable && answer.leavesOutcomeOpen();

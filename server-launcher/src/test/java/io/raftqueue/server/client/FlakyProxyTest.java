@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
@@ -21,12 +22,15 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -51,6 +55,9 @@ class FlakyProxyTest {
     private final HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     private final HostPort address =
             new HostPort("127.0.0.1", proxy.getAddress().getPort());
+
+    /** Of the numbered requests that reached the proxy. */
+    private final List<String> sessions = new CopyOnWriteArrayList<>();
 
     FlakyProxyTest() throws IOException {}
 
@@ -87,6 +94,7 @@ class FlakyProxyTest {
                     headers.addAll(List.of(header, values.get(0)));
                 }
             });
+            sessions.addAll(exchange.getRequestHeaders().getOrDefault("Raftqueue-Session", List.of()));
             String target = exchange.getRequestURI().toString();
             byte[] body = exchange.getRequestBody().readAllBytes();
             HostPort behind = HostPort.parse(http.address(), HostPort.Use.TO_REACH);
@@ -119,6 +127,14 @@ class FlakyProxyTest {
         return pass.call();
     }
 
+    /** Repeats it when the cluster has forgotten the first answer. */
+    private static Answer repeatsLate(Callable<Answer> pass) throws Exception {
+        pass.call();
+        String problem =
+                "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"begin a new session\"}";
+        return new Answer(410, problem, Optional.empty());
+    }
+
     private Typed typed(String... arguments) {
         return Typed.queue(Map.of(ServerOptions.SERVER, address.toString(), "HOME", "/nonexistent"), arguments);
     }
@@ -131,14 +147,18 @@ class FlakyProxyTest {
 
     private void linesAreStoredOnce(int count) {
         List<String> lines = IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
+        assertThat(piped(lines, "send", name).lines()).containsExactly("{\"sent\":" + count + "}");
+        assertThat(stored(name)).isEqualTo(lines);
+    }
+
+    private Typed piped(List<String> lines, String... arguments) {
         InputStream before = System.in;
         System.setIn(new ByteArrayInputStream(String.join("\n", lines).getBytes(UTF_8)));
         try {
-            assertThat(typed("send", name).lines()).containsExactly("{\"sent\":" + count + "}");
+            return typed(arguments);
         } finally {
             System.setIn(before);
         }
-        assertThat(stored(name)).isEqualTo(lines);
     }
 
     @Test
@@ -182,6 +202,65 @@ class FlakyProxyTest {
         linesAreStoredOnce(1);
     }
 
+    /** The cluster keeps only so many, and would forget those of other programs. */
+    @Test
+    void aSendThatWaitsForRoomKeepsItsSession() {
+        queue.configure(settings -> settings.maxMessages(1));
+        queue.send("in the way");
+        proxy(":batch", Callable::call, Callable::call, pass -> {
+            queue.take();
+            return pass.call();
+        });
+
+        linesAreStoredOnce(1);
+        assertThat(Set.copyOf(sessions)).hasSize(1);
+    }
+
+    @Test
+    void aForgottenAnswerIsADoubtAtOnce() {
+        proxy(":batch", FlakyProxyTest::repeatsLate);
+
+        Typed sent = piped(List.of("a"), "send", name);
+
+        assertThat(stored(name)).containsExactly("a");
+        assertThat(sent.code()).isEqualTo(1);
+        assertThat(sent.err()).startsWith("lines 1 to 1 may be stored or not").doesNotContain("begin a new session");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1", "{\"queue\":\"q\",\"state\":\"ready\",\"id\":\"1\",\"key\":\"k\",\"payload\":1}"})
+    void anImportIsStoredOnceInAQueueThatKeepsNoKeys(String line) {
+        queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        proxy(":batch", FlakyProxyTest::loses);
+
+        assertThat(piped(List.of(line), "import", "--to=" + name).code()).isZero();
+        assertThat(stored(name)).containsExactly("1");
+    }
+
+    /** An import tries again when the patience of its client is over. */
+    @Test
+    void aBatchInDoubtKeepsItsNumber() throws InterruptedException {
+        queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        proxy(":batch", Callable::call, FlakyProxyTest::loses);
+        var sender = new BatchSender(new ClusterClient(List.of(address), Login.NONE), name);
+        List<byte[]> batch = Collections.nCopies(40, "{\"payload\":1}".getBytes(UTF_8));
+        assertThatThrownBy(() -> sender.sendOnce(batch, "k")).isInstanceOf(CommandFailure.class);
+
+        sender.sendOnce(batch, "k");
+        assertThat(stored(name)).hasSize(40);
+
+        sender.sendOnce(batch, "k");
+        assertThat(stored(name)).as("after an answer, the same is a new batch").hasSize(80);
+    }
+
+    /** It gives up after more than ten minutes, when the keys of all that it stored are forgotten. */
+    @Test
+    void anImportThatFailsSaysForHowLongItCanBeRepeated() {
+        proxy(":batch", refuses(404));
+
+        assertThat(piped(List.of("1"), "import", "--to=" + name).err()).contains("10 minutes");
+    }
+
     /** A proxy that ends its answer in good order when that of its node breaks off. */
     @ParameterizedTest
     @ValueSource(ints = {0, 9})
@@ -198,6 +277,41 @@ class FlakyProxyTest {
         proxy(":requeue", FlakyProxyTest::loses);
 
         assertThat(typed("requeue", name).lines()).containsExactly("{\"requeued\":1}");
+    }
+
+    @Test
+    void requeueSaysThatItIsInDoubt() throws InterruptedException {
+        queue.send("a");
+        queue.lease().reject("no");
+        proxy(":requeue", FlakyProxyTest::loses, refuses(404));
+
+        assertThat(typed("requeue", name).err()).startsWith("messages may be ready again or not");
+        assertThat(stored(name)).containsExactly("a");
+    }
+
+    @Test
+    void requeueSaysHowFarItCame() {
+        proxy(":requeue", pass -> {
+            pass.call();
+            return new Answer(200, "{\"requeued\":1000}", Optional.empty());
+        });
+
+        Typed requeued = typed("requeue", name + "-deleted");
+
+        assertThat(requeued.code()).isEqualTo(1);
+        assertThat(requeued.err()).startsWith("1000 messages are ready again");
+    }
+
+    @Test
+    void requeueOfWhatIsNotThereEndsWithThree() {
+        queue.send("a");
+        proxy(":requeue", FlakyProxyTest::loses);
+
+        Typed noQueue = typed("requeue", name + "-not");
+
+        assertThat(noQueue.code()).isEqualTo(3);
+        assertThat(noQueue.err()).startsWith("there is no queue");
+        assertThat(typed("requeue", name, "7").code()).isEqualTo(3);
     }
 
     @ParameterizedTest
