@@ -28,6 +28,7 @@ final class OutboundConnection implements AutoCloseable {
     private final SelectionKey key;
     private final byte[] came = new byte[64];
     private int formatLevel;
+    private boolean silent;
 
     // The lock guards the fields from here on. Nobody waits for the network while he has it.
     private final ReentrantLock lock = new ReentrantLock();
@@ -152,10 +153,16 @@ final class OutboundConnection implements AutoCloseable {
             if (heard) {
                 pulses.came(System.nanoTime());
             }
-            return pulses.areOverdue(System.nanoTime()) ? "the other side reads nothing any more" : null;
+            silent = pulses.areOverdue(System.nanoTime());
+            return silent ? "the other side reads nothing any more" : null;
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Whether this side gave the connection up, because no pulse came. For the link's thread. */
+    boolean isSilent() {
+        return silent;
     }
 
     /** The level in the last pulse; 0 before the first. For the link's thread. */

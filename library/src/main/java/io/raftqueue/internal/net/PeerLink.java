@@ -44,8 +44,8 @@ public final class PeerLink {
     private volatile long troubledAt = System.nanoTime();
     private volatile @Nullable String trouble;
 
-    /** Whether the last connection ended before the other side sent anything. */
-    private volatile boolean unheard;
+    /** How the last connection ended, if that was before the other side sent anything. */
+    private volatile @Nullable String unheard;
 
     /** Whether {@link #trouble} came after the other side had taken a connection. */
     private volatile boolean broken;
@@ -145,7 +145,7 @@ public final class PeerLink {
             do {
                 if (serving.formatLevel() > 0) {
                     formatLevel = serving.formatLevel();
-                    unheard = false;
+                    unheard = null;
                     backoff = FIRST_BACKOFF_MS;
                 }
                 trouble = serving.misled();
@@ -158,8 +158,15 @@ public final class PeerLink {
             return null;
         } finally {
             connection = null;
-            unheard = serving.formatLevel() == 0;
+            unheard = serving.formatLevel() == 0 ? whyUnheard(serving) : null;
         }
+    }
+
+    private String whyUnheard(OutboundConnection ended) {
+        return ended.isSilent()
+                ? "it takes connections, but answers none: its process may be suspended, or have no processor time"
+                : "it ends each connection without an answer: " + (tls == null ? "it may want a certificate, " : "")
+                        + "its log says why";
     }
 
     private void pauseAfter(Throwable failure, boolean connected) throws InterruptedException {
@@ -184,10 +191,8 @@ public final class PeerLink {
     @Nullable
     public String trouble() {
         String known = trouble;
-        return !unheard || (known != null && !broken)
-                ? known
-                : "it ends each connection without an answer: " + (tls == null ? "it may want a certificate, " : "")
-                        + "its log says why";
+        String unanswered = unheard;
+        return unanswered == null || (known != null && !broken) ? known : unanswered;
     }
 
     /** Whether there has been no connection to this address for a while. */

@@ -95,6 +95,23 @@ class PeerLinkTest {
         return member.accept();
     }
 
+    /** The system takes connections for a process that is suspended. */
+    @Test
+    @Tag("slow")
+    void aFrozenMemberIsNotSaidToEndConnections() throws IOException {
+        try (Socket frozen = frozen()) {
+            await().until(() -> link.trouble() != null);
+            assertThat(link.trouble()).contains("suspended").doesNotContain("ends", "certificate");
+            assertThat(frozen.isClosed()).isFalse();
+        }
+    }
+
+    @Test
+    void aMemberThatEndsConnectionsMayWantACertificate() throws IOException {
+        frozen().close();
+        await().until(() -> String.valueOf(link.trouble()).contains("it may want a certificate"));
+    }
+
     @Test
     void aMemberThatNeverReadsCostsNeitherTimeNorMemory() throws IOException {
         try (Socket frozen = frozen()) {
