@@ -35,6 +35,11 @@ final class RaftThread {
 
         void tick(long now);
 
+        /** Whether a batch may end without a tick after a stall. */
+        default boolean tickMayWait() {
+            return true;
+        }
+
         void endOfBatch(long now);
 
         /** How long to wait for tasks before the next batch. */
@@ -197,7 +202,7 @@ final class RaftThread {
         if (now - tickedAt >= TICK_NANOS) {
             // After a stall, heartbeats wait in the queue or in a connection. They go first, or the leader would be
             // missed.
-            tickDeferred = !tickDeferred && now - tickedAt >= LATE_NANOS;
+            tickDeferred = !tickDeferred && now - tickedAt >= LATE_NANOS && core.tickMayWait();
             tickedAt = now;
             if (!tickDeferred) {
                 core.tick(now);

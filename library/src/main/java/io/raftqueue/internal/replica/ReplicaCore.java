@@ -182,6 +182,15 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         membership.tell(disk.figures().belowWatermark(), time);
     }
 
+    /**
+     * A leader must notice that it stood still before it proposes more. Else the calendar would make up for that time after
+     * those entries, and take it from their delays and times to live.
+     */
+    @Override
+    public boolean tickMayWait() {
+        return consensus.role() != RaftRole.LEADER;
+    }
+
     private void endCallsOfRemoved() {
         if (membership.cluster().removed()) {
             session.endWaiting(this::removal);

@@ -1,0 +1,52 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The calendar makes up for the time in which a leader stood still. That time is not taken from later messages. */
+@Timeout(120)
+class StalledLeaderTest {
+    private static final Duration STALL = Duration.ofSeconds(5);
+    private static final Duration LIFE = Duration.ofSeconds(4);
+
+    @Test
+    @Tag("slow")
+    void aMessageThatIsSentAtTheEndOfAStallHasItsWholeTimeToLive(@TempDir Path directory) {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        try (var replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
+            submit(replica, new Command.Send("other", ReplicasFixture.body("first")))
+                    .join();
+            await().until(() -> replica.core.calendar.latest() != null);
+            var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), -1, LIFE.toMillis());
+            var disk = new CompletableFuture<Void>();
+            replica.core.world.raftThread().accept(disk::join);
+            await().pollDelay(STALL).until(() -> true);
+            var sent = submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)));
+            disk.complete(null);
+            sent.join();
+            await().until(() -> replica.core.stored.of(ReplicasFixture.QUEUE) != null);
+
+            Result taken =
+                    submit(replica, new Command.Take(ReplicasFixture.QUEUE, 1)).join();
+
+            assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+        }
+    }
+
+    private static CompletableFuture<Result> submit(Replica replica, Command command) {
+        return replica.submit(command, ReplicasFixture.in(Duration.ofMinutes(1)));
+    }
+}
