@@ -170,6 +170,7 @@ final class OperatorHands {
 
     /** The same line, however old it is; a former -leader has -paddr instead. */
     private void empty(SimulatedMember m) {
+        clients.unanswered(m); // it may still run, and its callers end with it
         m.wipe();
         if (m.begin instanceof Begin.Bootstrap) {
             m.begin = joinsNeighbour(m);
