@@ -2,11 +2,14 @@ package io.raftqueue.http;
 
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import com.google.gson.JsonObject;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.CDPSession;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
 import java.io.File;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,6 +27,9 @@ import java.util.stream.Stream;
 
 /** The machine's own chromium without a window. It reaches no other machine. */
 final class Chromium implements AutoCloseable {
+    /** For what must happen at some time, on a machine that runs other tests too. */
+    private static final int PATIENCE_MILLIS = 30_000;
+
     /** Each request of every page. */
     final List<String> requests = new CopyOnWriteArrayList<>();
 
@@ -40,6 +47,7 @@ final class Chromium implements AutoCloseable {
                 .orElseGet(() -> abort("there is no chromium here: the page for people is not looked at"));
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
+        PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
         browser = playwright
                 .chromium()
                 .launch(new BrowserType.LaunchOptions()
@@ -69,7 +77,7 @@ final class Chromium implements AutoCloseable {
 
     private Page open(String url, Browser.NewContextOptions options) {
         BrowserContext context = browser.newContext(options);
-        context.setDefaultTimeout(20_000);
+        context.setDefaultTimeout(PATIENCE_MILLIS);
         context.onRequest(request -> requests.add(request.url()));
         Page page = context.newPage();
         page.onPageError(errors::add);
@@ -80,6 +88,23 @@ final class Chromium implements AutoCloseable {
         });
         page.navigate(url);
         return page;
+    }
+
+    /** An open page goes on asking its node, and drawing what it hears. */
+    void closePages() {
+        List.copyOf(browser.contexts()).forEach(BrowserContext::close);
+    }
+
+    /** Each request of this page takes so much longer from now on. */
+    static void delay(Page page, Duration latency) {
+        var conditions = new JsonObject();
+        conditions.addProperty("offline", false);
+        conditions.addProperty("latency", latency.toMillis());
+        conditions.addProperty("downloadThroughput", -1);
+        conditions.addProperty("uploadThroughput", -1);
+        CDPSession tools = page.context().newCDPSession(page);
+        tools.send("Network.enable");
+        tools.send("Network.emulateNetworkConditions", conditions);
     }
 
     /** What axe-core finds that keeps people from using the page. */

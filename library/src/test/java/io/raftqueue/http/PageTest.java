@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -75,6 +76,8 @@ class PageTest {
     static void stop() {
         HTTPS.forEach(HttpAdapter::close);
         NODES.forEach(RaftNode::close);
+        HTTPS.clear(); // a test that failed is run again in this JVM
+        NODES.clear();
         if (chromium != null) {
             chromium.close();
         }
@@ -82,6 +85,7 @@ class PageTest {
 
     @AfterEach
     void nothingFailedAndNoRequestLeft() {
+        chromium.closePages();
         assertThat(chromium.errors).isEmpty();
         assertThat(chromium.requests).allMatch(request -> request.startsWith("http://localhost:"));
     }
@@ -182,6 +186,20 @@ class PageTest {
         assertThat(NODES.get(0).queueStats("mails").settings().maxMessages()).isEqualTo(1);
     }
 
+    /** As over a slow line, or from a node that is very busy. */
+    @Test
+    void answersThatTakeSecondsAreShown() {
+        Page page = open("#/?filter=far");
+        assertThat(page.locator(".live")).hasText("live");
+        Chromium.delay(page, Duration.ofSeconds(3));
+        assertThat(page.locator(".troubles")).containsText("node01 has not answered since");
+
+        queue("far").send("a");
+
+        assertThat(page.locator("table.queues tbody th")).hasText("far");
+        assertThat(page.locator(".live")).hasText("live");
+    }
+
     /** From the filter to the body of a message and a question, without a mouse. */
     @Test
     void theKeyboardAloneIsEnough() {
@@ -211,9 +229,10 @@ class PageTest {
     @Test
     @Order(Integer.MAX_VALUE - 1)
     void aThousandQueuesAreDrawnAsTheyComeIntoSight() {
-        for (int i = 0; i < 980; i++) {
-            queue("many-%03d".formatted(i)).sendAsync("a");
-        }
+        IntStream.range(0, 980)
+                .mapToObj(i -> queue("many-%03d".formatted(i)).sendAsync("a"))
+                .toList()
+                .forEach(CompletableFuture::join);
         Page page = open("#/?filter=many");
         assertThat(page.locator(".heading .number")).containsText("980 of");
         Locator rows = page.locator("table.queues tbody th");

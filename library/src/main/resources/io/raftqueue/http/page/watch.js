@@ -6,6 +6,7 @@ const PAUSE = 1_500;
 /** After the first answer: rates need two. */
 const SOON = 700;
 const PATIENCE = 2_500;
+const LONGEST_PATIENCE = 20_000;
 const RATES_OVER = 5_000;
 const SPAN = 15 * 60_000;
 
@@ -32,6 +33,8 @@ export class Watch {
   #timer = null;
   #asking = false;
   #failures = 0;
+  /** Grows with the time that answers take: else a slow line, or a busy node, would never be heard. */
+  #patience = PATIENCE;
 
   /** `changed` runs after each answer, or when none came; `refused` when the node wants a token. */
   constructor(changed, refused) {
@@ -51,10 +54,11 @@ export class Watch {
   async #look() {
     this.#asking = true;
     let pause = PAUSE;
+    const began = performance.now();
     try {
       const last = this.#recent.at(-1);
       const whole = !last || Date.now() - last.heard > 3 * RATES_OVER;
-      const overview = JSON.parse(await ask('GET', `/overview${whole ? '?recent=true' : ''}`, {within: PATIENCE}));
+      const overview = JSON.parse(await ask('GET', `/overview${whole ? '?recent=true' : ''}`, {within: this.#patience}));
       this.#add(overview, whole);
       this.silentSince = null;
       this.#failures = 0;
@@ -74,6 +78,7 @@ export class Watch {
         this.changed();
       }
     }
+    this.#patience = Math.min(Math.max(Math.round(2 * (performance.now() - began)), PATIENCE), LONGEST_PATIENCE);
     this.#asking = false;
     if (!document.hidden) {
       this.#timer = setTimeout(() => this.#look(), pause);
