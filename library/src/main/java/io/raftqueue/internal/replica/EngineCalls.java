@@ -6,6 +6,7 @@ import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.ResultCodec;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,11 +16,31 @@ import java.util.concurrent.CompletableFuture;
 final class EngineCalls {
     private record Call(long term, CompletableFuture<byte[]> caller) {}
 
+    private record Waiting(byte[] batch, OpenCall<byte[]> call) {}
+
     private final Consensus consensus;
+    private final OpenCalls open;
+    private final List<Waiting> waiting = new ArrayList<>();
     private final Map<Long, Call> calls = new TreeMap<>();
 
-    EngineCalls(Consensus consensus) {
+    EngineCalls(Consensus consensus, OpenCalls open) {
         this.consensus = consensus;
+        this.open = open;
+    }
+
+    /** An encoded batch waits for {@link #pump}, and so for the tick: see {@link ReplicaCore#tickMayWait}. */
+    void add(byte[] batch, OpenCall<byte[]> call) {
+        waiting.add(new Waiting(batch, call));
+    }
+
+    void pump(long now) {
+        for (Waiting each : waiting) {
+            open.left(each.call());
+            if (each.call().advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY)) {
+                propose(each.batch(), each.call().caller, now);
+            }
+        }
+        waiting.clear();
     }
 
     /** Appends an encoded batch; refused unless this node leads. */

@@ -102,9 +102,9 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
                 world.uuids(),
                 world.events()::situation,
                 this);
-        this.engineCalls = new EngineCalls(consensus);
         this.heap = new HeapRoom(world.heap());
         this.calls = new OpenCalls(world.self().name(), heap.underWay);
+        this.engineCalls = new EngineCalls(consensus, calls);
         this.session = new ClientSession(this, epoch);
         this.reads = new LinearizableReads(
                 calls, id -> consensus.readIndex(id, now), consensus::cancelRead, world.completions());
@@ -212,6 +212,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         session.pump(time);
         reads.pump();
         forwarded.pump();
+        engineCalls.pump(time);
         consensus.flush(time, forwarded.newestOfOthers());
         boolean othersSuffice = leadsOthers();
         sync.pump(othersSuffice);

@@ -231,12 +231,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         long now = System.nanoTime();
         var entry = new OpenCall<byte[]>(
                 new CompletableFuture<>(), ignored -> {}, batch.length, true, now + deadline.toNanos(), now);
-        return enter(entry, refusal, call -> {
-            core.calls.left(call);
-            if (call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY)) {
-                core.engineCalls.propose(batch, call.caller, System.nanoTime());
-            }
-        });
+        return enter(entry, refusal, call -> core.engineCalls.add(batch, call));
     }
 
     @Override

@@ -5,12 +5,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,18 +28,37 @@ class StalledLeaderTest {
     @Test
     @Tag("slow")
     void aMessageThatIsSentAtTheEndOfAStallHasItsWholeTimeToLive(@TempDir Path directory) {
+        outlivesTheStall(directory, StalledLeaderTest::submit);
+    }
+
+    @Test
+    @Tag("slow")
+    void soHasOneThatComesByTheHandleOfTheEngine(@TempDir Path directory) {
+        outlivesTheStall(
+                directory,
+                (replica, send) -> replica.append(CommandCodec.encode(
+                        new CommandBatch(replica.core.world.self().incarnation(), 1L << 40, 1, List.of(send)))));
+    }
+
+    private static void outlivesTheStall(
+            Path directory, BiFunction<RunningReplica, Command, CompletableFuture<?>> way) {
         String address = ReplicasFixture.freeAddresses(1).get(0);
         try (var replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
             submit(replica, new Command.Send("other", ReplicasFixture.body("first")))
                     .join();
             await().until(() -> replica.core.calendar.latest() != null);
             var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), -1, LIFE.toMillis());
+            var send = new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending));
             var disk = new CompletableFuture<Void>();
-            replica.core.world.raftThread().accept(disk::join);
-            await().pollDelay(STALL).until(() -> true);
-            var sent = submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)));
+            var sent = new CompletableFuture<CompletableFuture<?>>();
+            // From the raft thread, so that the stall and the send are tasks of one batch.
+            replica.core.world.raftThread().accept(() -> {
+                replica.core.world.raftThread().accept(disk::join);
+                sent.complete(way.apply(replica, send));
+            });
+            await().pollDelay(STALL).until(sent::isDone);
             disk.complete(null);
-            sent.join();
+            sent.join().join();
             await().until(() -> replica.core.stored.of(ReplicasFixture.QUEUE) != null);
 
             Result taken =
