@@ -4,11 +4,9 @@ import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoredSnapshot;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.Log;
@@ -17,30 +15,17 @@ import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a {@link SegmentedLog} to the interface of jgroups-raft. (One class cannot implement both, because their
- * {@code votedFor()} return different types.) This library's consensus uses the log directly. JGroups uses this class
- * at its start, and for figures and dumps. The original {@code RAFT} can use it as its log too: it acknowledges at
- * once, so entries are on disk when an append returns.
+ * Shows a {@link SegmentedLog} by the interface of jgroups-raft, for {@code RaftHandle.log()}. (One class cannot implement
+ * both, because their {@code votedFor()} return different types.) Read-only: the consensus writes that log, and would not know
+ * of a change made here.
  */
-public final class EngineLog implements Log {
+final class EngineLog implements Log {
     private final SegmentedLog log;
+    private final LongSupplier commitIndex;
 
-    /** Not stored, on purpose: a stored one could be ahead of the log. This one never is. */
-    private long commitIndex;
-
-    public EngineLog(SegmentedLog log) {
+    EngineLog(SegmentedLog log, LongSupplier commitIndex) {
         this.log = log;
-        this.commitIndex = log.snapshotIndex();
-    }
-
-    /** Does nothing: the log is already open. */
-    @Override
-    public void init(String logName, @Nullable Map<String, String> args) {}
-
-    /** Ignored, because RAFT.start() passes false by default. The node's option {@code fsync} decides. */
-    @Override
-    public Log useFsync(boolean ignored) {
-        return this;
+        this.commitIndex = commitIndex;
     }
 
     @Override
@@ -49,22 +34,8 @@ public final class EngineLog implements Log {
     }
 
     @Override
-    public void delete() {
-        throw new UnsupportedOperationException("an open log is not deleted: stop the node and remove its directory");
-    }
-
-    @Override
     public long currentTerm() {
         return log.term();
-    }
-
-    /** The term never decreases. */
-    @Override
-    public Log currentTerm(long newTerm) {
-        if (newTerm > log.term()) {
-            log.saveTermAndVote(newTerm, null);
-        }
-        return this;
     }
 
     @Override
@@ -76,27 +47,8 @@ public final class EngineLog implements Log {
     }
 
     @Override
-    public Log votedFor(@Nullable Address member) {
-        if (member == null) {
-            log.saveTermAndVote(log.term(), null);
-        } else if (member instanceof org.jgroups.util.UUID uuid) {
-            log.saveTermAndVote(log.term(), new UUID(uuid.getMostSignificantBits(), uuid.getLeastSignificantBits()));
-        } else {
-            throw new IllegalArgumentException(
-                    "votes are kept by UUID, not as " + member.getClass().getName());
-        }
-        return this;
-    }
-
-    @Override
     public long commitIndex() {
-        return Math.min(commitIndex, log.lastIndex());
-    }
-
-    @Override
-    public Log commitIndex(long newIndex) {
-        commitIndex = Math.max(log.snapshotIndex(), newIndex);
-        return this;
+        return commitIndex.getAsLong();
     }
 
     /** 0 if nothing was ever appended, as jgroups-raft expects. */
@@ -110,69 +62,19 @@ public final class EngineLog implements Log {
         return log.lastIndex();
     }
 
-    /** The snapshot comes without an index, but on the thread that set the commit index: so that is it. */
-    @Override
-    public void setSnapshot(ByteBuffer snapshot) {
-        byte[] state = new byte[snapshot.remaining()];
-        snapshot.duplicate().get(state);
-        long index = commitIndex();
-        Entry entry = log.entry(index);
-        log.publish(log.draftSnapshot(
-                new StoredSnapshot(index, log.termAt(index), entry == null ? 0 : entry.time(), state, new byte[0])));
-    }
-
     @Override
     public @Nullable ByteBuffer getSnapshot() {
         StoredSnapshot snapshot = log.snapshot();
-        return snapshot == null ? null : ByteBuffer.wrap(snapshot.state());
+        return snapshot == null ? null : ByteBuffer.wrap(snapshot.state().clone());
     }
 
-    @Override
-    public long append(long index, LogEntries entries) {
-        if (index <= log.lastIndex()) {
-            log.truncateFrom(index);
-        }
-        List<Entry> batch = new ArrayList<>(entries.size());
-        long next = index;
-        long time = log.lastTime();
-        for (LogEntry entry : entries) {
-            batch.add(new Entry(next++, entry.term(), entry.internal(), time, payload(entry)));
-        }
-        log.append(batch);
-        log.sync();
-        return log.lastIndex();
-    }
-
-    private static byte[] payload(LogEntry entry) {
-        byte[] command = entry.command();
-        return command == null
-                ? new byte[0]
-                : Arrays.copyOfRange(command, entry.offset(), entry.offset() + entry.length());
-    }
-
+    /** A copy, because the log keeps its newest entries in memory, and sends them from there. */
     @Override
     public @Nullable LogEntry get(long index) {
         Entry entry = index <= 0 ? null : log.entry(index);
         return entry == null
                 ? null
-                : new LogEntry(entry.term(), entry.payload(), 0, entry.payload().length, entry.internal());
-    }
-
-    /** Does nothing: a published snapshot truncates the log. */
-    @Override
-    public void truncate(long indexExclusive) {}
-
-    /** Not supported: {@link SegmentedLog#receiveSnapshot()} installs snapshots atomically. */
-    @Override
-    public void reinitializeTo(long index, LogEntry entry) {
-        throw new UnsupportedOperationException("snapshots are installed whole: see SegmentedLog.receiveSnapshot");
-    }
-
-    @Override
-    public void deleteAllEntriesStartingFrom(long startIndex) {
-        if (startIndex <= log.lastIndex()) {
-            log.truncateFrom(startIndex);
-        }
+                : new LogEntry(entry.term(), entry.payload().clone(), 0, entry.payload().length, entry.internal());
     }
 
     @Override
@@ -197,7 +99,67 @@ public final class EngineLog implements Log {
     }
 
     @Override
+    public void init(String logName, @Nullable Map<String, String> args) {
+        throw readOnly();
+    }
+
+    @Override
+    public Log useFsync(boolean fsync) {
+        throw readOnly();
+    }
+
+    @Override
+    public Log currentTerm(long newTerm) {
+        throw readOnly();
+    }
+
+    @Override
+    public Log votedFor(@Nullable Address member) {
+        throw readOnly();
+    }
+
+    @Override
+    public Log commitIndex(long newIndex) {
+        throw readOnly();
+    }
+
+    @Override
+    public void setSnapshot(ByteBuffer snapshot) {
+        throw readOnly();
+    }
+
+    @Override
+    public long append(long index, LogEntries entries) {
+        throw readOnly();
+    }
+
+    @Override
+    public void truncate(long indexExclusive) {
+        throw readOnly();
+    }
+
+    @Override
+    public void reinitializeTo(long index, LogEntry entry) {
+        throw readOnly();
+    }
+
+    @Override
+    public void deleteAllEntriesStartingFrom(long startIndex) {
+        throw readOnly();
+    }
+
+    @Override
+    public void delete() {
+        throw readOnly();
+    }
+
+    @Override
     public void close() {
-        log.close();
+        throw readOnly();
+    }
+
+    private static UnsupportedOperationException readOnly() {
+        return new UnsupportedOperationException(
+                "the log of a node can only be read: RaftHandle.setAsync appends to it, and RaftNode.close closes it");
     }
 }

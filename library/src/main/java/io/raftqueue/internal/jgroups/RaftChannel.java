@@ -44,7 +44,7 @@ public final class RaftChannel implements AutoCloseable {
 
     public RaftChannel(String name, Node node, SegmentedLog log, PeerConnections connections) throws Exception {
         this.raft = new RaftProtocol(node);
-        raft.log(new EngineLog(log));
+        raft.log(new EngineLog(log, raft::commitIndex));
         raft.raftId(name);
         this.channel = new JChannel(new PeerTransport(connections), raft);
         channel.setName(name);

@@ -7,8 +7,7 @@
  * the thread that owns both is {@code internal.replica}, known here as {@code RaftChannel.Node}.
  *
  * <p>Read {@code RaftChannel}, {@code RaftProtocol}, {@code EngineLog}. Every method may be called from any thread.
- * {@code EngineHandleTest} checks what a handle shows, {@code EngineDefectsTest} how the log serves the {@code RAFT} of
- * jgroups-raft.
+ * {@code EngineHandleTest} checks what a handle shows.
  */
 @NullMarked
 package io.raftqueue.internal.jgroups;

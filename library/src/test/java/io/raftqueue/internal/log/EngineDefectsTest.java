@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.consensus.Entry;
-import io.raftqueue.internal.jgroups.EngineLog;
 import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
@@ -12,13 +11,10 @@ import io.raftqueue.internal.log.disk.SimulatedDisk.Fault;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.jgroups.protocols.raft.LogEntries;
-import org.jgroups.protocols.raft.LogEntry;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,31 +24,18 @@ class EngineDefectsTest {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
     }
 
-    private static LogEntries commands(int count) {
-        LogEntries entries = new LogEntries();
-        for (int i = 0; i < count; i++) {
-            entries.add(new LogEntry(1, ("command " + i).getBytes(StandardCharsets.US_ASCII)));
-        }
-        return entries;
-    }
-
     @Test
-    void theEngineCannotTurnFsyncOff() {
+    void fsyncIsOnUnlessItIsTurnedOff() {
         SimulatedDisk disk = new SimulatedDisk(true);
         LogFixture f = LogFixture.open(disk);
-        EngineLog log = new EngineLog(f.log);
-        log.useFsync(false);
-        assertThat(log.useFsync()).isTrue();
-        log.currentTerm(1);
-        log.append(1, commands(3));
+        f.log.saveTermAndVote(1, null);
+        f.log.append(LogFixture.entries(1, 3, 1, 100));
+        f.log.sync();
         assertThat(disk.trace())
                 .filteredOn(op -> !op.contains(DurableMark.NAME))
                 .last()
                 .isEqualTo("force log-000000000001.seg");
-        LogFixture after = LogFixture.open(disk.crash(n -> false));
-        EngineLog again = new EngineLog(after.log);
-        assertThat(again.lastAppended()).isEqualTo(3);
-        assertThat(again.get(2).command()).asString(StandardCharsets.US_ASCII).isEqualTo("command 1");
+        assertThat(LogFixture.open(disk.crash(n -> false)).log.lastIndex()).isEqualTo(3);
     }
 
     @Test
@@ -263,21 +246,18 @@ class EngineDefectsTest {
     }
 
     @Test
-    void theCommitIndexIsClampedToTheLog() {
+    void aCommitIndexAheadOfTheDiskDoesNoHarm() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
-        EngineLog log = new EngineLog(f.log);
-        log.currentTerm(1);
-        log.append(1, commands(5));
-        log.commitIndex(1000);
-        assertThat(log.commitIndex()).isEqualTo(5);
-        log.commitIndex(3);
-        log.setSnapshot(ByteBuffer.wrap(new byte[] {1, 2}));
-        assertThat(f.log.snapshotIndex()).isEqualTo(3);
-        EngineLog after = new EngineLog(LogFixture.open(disk.crash(n -> false)).log);
-        assertThat(after.commitIndex()).isEqualTo(3);
-        assertThat(after.getSnapshot()).isEqualTo(ByteBuffer.wrap(new byte[] {1, 2}));
-        assertThat(after.lastAppended()).isEqualTo(5);
+        f.log.saveTermAndVote(1, null);
+        f.log.append(LogFixture.entries(1, 3, 1, 100));
+        f.log.committed(5); // by the others
+        f.log.sync();
+        f.log.append(LogFixture.entries(4, 5, 1, 100));
+        LogFixture after = LogFixture.open(disk.crash(n -> false));
+        assertThat(after.log.lastIndex()).isEqualTo(3);
+        after.log.append(LogFixture.entries(4, 5, 1, 100));
+        assertThat(after.log.lastIndex()).isEqualTo(5);
     }
 
     @Test

@@ -16,7 +16,7 @@ public final class LogProofs {
         EngineDefectsTest t = new EngineDefectsTest();
         MessagesAndSnapshotsTest messages = new MessagesAndSnapshotsTest();
         return switch (row) {
-            case "D1" -> List.of(defects("theEngineCannotTurnFsyncOff", t::theEngineCannotTurnFsyncOff));
+            case "D1" -> List.of(defects("fsyncIsOnUnlessItIsTurnedOff", t::fsyncIsOnUnlessItIsTurnedOff));
             case "D2" ->
                 List.of(defects(
                         "anErrorStopsTheLogAndAShortWriteIsContinued", t::anErrorStopsTheLogAndAShortWriteIsContinued));
@@ -42,7 +42,8 @@ public final class LogProofs {
             case "D10" ->
                 List.of(defects(
                         "leftOversOfWhatWasNotPublishedAreIgnored", t::leftOversOfWhatWasNotPublishedAreIgnored));
-            case "D11" -> List.of(defects("theCommitIndexIsClampedToTheLog", t::theCommitIndexIsClampedToTheLog));
+            case "D11" ->
+                List.of(defects("aCommitIndexAheadOfTheDiskDoesNoHarm", t::aCommitIndexAheadOfTheDiskDoesNoHarm));
             case "S5" ->
                 List.of(defects("aSnapshotWeighsTheSameWhateverWaits", t::aSnapshotWeighsTheSameWhateverWaits));
             case "S11" ->

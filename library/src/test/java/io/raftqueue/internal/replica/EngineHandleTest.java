@@ -14,6 +14,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
@@ -21,6 +22,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jgroups.protocols.raft.Log;
+import org.jgroups.protocols.raft.LogEntries;
+import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.protocols.raft.Role;
 import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.Test;
@@ -100,6 +105,35 @@ class EngineHandleTest {
             }
             cluster.close(leader);
             await().until(() -> roles.contains(Role.Leader));
+        }
+    }
+
+    @Test
+    void theLogCanBeReadButNotChanged() {
+        try (var cluster = new ReplicasFixture(directory, 1)) {
+            int leader = cluster.awaitLeader();
+            cluster.send(leader, "a").join();
+            RaftHandle handle = handle(cluster, leader);
+            Log log = handle.log();
+            List<ThrowingCallable> changes = List.of(
+                    () -> log.deleteAllEntriesStartingFrom(1),
+                    () -> log.append(1, LogEntries.create(new LogEntry(1, new byte[1]))),
+                    () -> log.currentTerm(99),
+                    () -> log.votedFor(null),
+                    () -> log.commitIndex(1),
+                    () -> log.setSnapshot(ByteBuffer.allocate(1)),
+                    () -> log.truncate(1),
+                    () -> log.reinitializeTo(1, new LogEntry(1, new byte[1])),
+                    log::delete,
+                    log::close);
+
+            assertThat(changes)
+                    .allSatisfy(change -> assertThatThrownBy(change).hasMessageContaining("can only be read"));
+
+            cluster.send(leader, "b").join();
+            assertThat(cluster.depth(leader)).isEqualTo(2);
+            await().untilAsserted(() -> assertThat(log.commitIndex()).isEqualTo(log.lastAppended()));
+            assertThat(log.get(log.lastAppended()).term()).isEqualTo(handle.currentTerm());
         }
     }
 
