@@ -3,6 +3,8 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.NodeClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -61,8 +63,10 @@ class FewDescriptorsIT {
                 client.connect(new InetSocketAddress("localhost", http));
                 silent.add(client);
             }
-            assertThat(node.post("/send", SeedCluster.comment("meanwhile")).status())
-                    .isEqualTo(201);
+            // By a new connection: the one from before is idle for longest, and may be closed under the request.
+            var sent = new NodeClient(NodeProcess.SOON)
+                    .post(new HostPort("localhost", http), "/send", SeedCluster.comment("meanwhile"));
+            assertThat(sent.status()).isEqualTo(201);
             System.out.printf(
                     "%d silent connections and a send after %d ms%n",
                     SILENT, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
