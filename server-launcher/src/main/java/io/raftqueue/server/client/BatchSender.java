@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Sends batches of messages to one queue, each batch once, though its connection may break and another node may be asked.
  *
  * <p>A key for each message would do that, but a million of them fill the table of the whole cluster for ten minutes, and a queue
- * may forget keys sooner than the next try comes. So a batch without keys has a number. Not for several threads.
+ * may forget keys sooner than the next try comes. So a batch has a number, unless its keys are said to do. Not for several threads.
  */
 public final class BatchSender {
     /** A node takes up to 16 MiB. */
@@ -33,8 +32,6 @@ public final class BatchSender {
 
     /** The last batch, if it ended in doubt. */
     private ClusterClient.@Nullable Request open;
-
-    private byte[] openBody = {};
 
     public BatchSender(ClusterClient client, String queue) {
         this.client = client;
@@ -55,17 +52,28 @@ public final class BatchSender {
             return List.of();
         }
         byte[] body = body(messages);
-        ClusterClient.Request request = open != null && Arrays.equals(body, openBody) ? open : request(body, keyed);
+        ClusterClient.Request request = open != null && open.hasBody(body) ? open : request(body, keyed);
         open = null;
         try {
-            return ids(request, messages.size());
+            return ids(request, request.answer(), messages.size());
         } catch (CommandFailure e) {
             if (e.isInDoubt()) {
                 open = request;
-                openBody = body;
             }
             throw e;
         }
+    }
+
+    /**
+     * As {@link #send(List, boolean)}, but does not wait for room: there may never be enough for so many.
+     *
+     * @return false if there was none, and nothing is stored
+     */
+    boolean sendIfRoom(List<byte[]> messages, boolean keyed) throws InterruptedException {
+        ClusterClient.Request request = request(body(messages), keyed).unlessFull();
+        NodeClient.Answer answer = request.answer();
+        return !request.hasNoRoom(answer)
+                && !ids(request, answer, messages.size()).isEmpty();
     }
 
     private ClusterClient.Request request(byte[] body, boolean keyed) {
@@ -74,8 +82,7 @@ public final class BatchSender {
         return keyed ? request.repeatable() : request.in(session);
     }
 
-    private static List<String> ids(ClusterClient.Request request, int count) throws InterruptedException {
-        NodeClient.Answer answer = request.answer();
+    private static List<String> ids(ClusterClient.Request request, NodeClient.Answer answer, int count) {
         JsonNode stored = answer.json().path("ids");
         if (stored.size() != count) {
             CommandFailure refusal = request.refused(answer);

@@ -10,6 +10,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -136,6 +137,7 @@ public final class ClusterClient {
         private byte[] body = {};
         private Duration time = ANSWER;
         private boolean repeatable;
+        private boolean waitsForRoom = true;
         private @Nullable RequestNumbers session;
         private List<String> number = List.of();
         private boolean inDoubt;
@@ -175,6 +177,22 @@ public final class ClusterClient {
         Request in(RequestNumbers session) {
             this.session = session;
             return repeatable();
+        }
+
+        /** It ends at once with an answer that {@link #hasNoRoom}. */
+        Request unlessFull() {
+            waitsForRoom = false;
+            return this;
+        }
+
+        /** Whether it does not wait for room, there was none, and no try has stored anything. */
+        boolean hasNoRoom(NodeClient.Answer answer) {
+            return !waitsForRoom && !inDoubt && answer.isFull();
+        }
+
+        /** Whether this is what it sends. */
+        boolean hasBody(byte[] bytes) {
+            return Arrays.equals(body, bytes);
         }
 
         /** How much longer than usual the answer may take, such as the {@code ?wait=} in the path. */
@@ -253,13 +271,20 @@ public final class ClusterClient {
                     NodeClient.Answer refusal = NodeClient.Answer.of(answer);
                     boolean unknown = refusal.leavesOutcomeOpen();
                     inDoubt |= unknown;
-                    if (session != null && "queue-full".equals(refusal.problem())) {
+                    boolean numberIsUsed = false;
+                    if (session != null && refusal.isFull()) {
                         inDoubt = false; // it is the answer to all tries with this number, also to later ones
                         session.served();
-                        takeNumber();
+                        numberIsUsed = true;
                     }
-                    if (last || refusal.isSessionOver() || !(unknown ? repeatable : refusal.isForNow())) {
+                    if (last
+                            || refusal.isSessionOver()
+                            || hasNoRoom(refusal)
+                            || !(unknown ? repeatable : refusal.isForNow())) {
                         return refused.apply(refusal);
+                    }
+                    if (numberIsUsed) {
+                        takeNumber();
                     }
                 } catch (IOException e) {
                     inDoubt |= !(e instanceof NotSentException);

@@ -121,6 +121,11 @@ public final class NodeClient {
             return status == 408 || status == 429 || status == 503;
         }
 
+        /** Whether there is no room for what was sent. */
+        boolean isFull() {
+            return "queue-full".equals(problem());
+        }
+
         /** Whether the cluster has forgotten what became of a numbered request: no other try would tell. */
         boolean isSessionOver() {
             return "session-over".equals(problem());

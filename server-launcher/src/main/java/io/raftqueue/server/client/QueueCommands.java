@@ -135,6 +135,9 @@ public final class QueueCommands {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
+            if (id != null && id < 1) {
+                throw CommandFailure.usage(id + " is no id of a message: \"queue dead " + queue + "\" shows them");
+            }
             ClusterClient client = server.connect().patient(PATIENCE);
             var session = new RequestNumbers();
             long all = 0;

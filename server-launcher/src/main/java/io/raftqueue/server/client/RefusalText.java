@@ -1,7 +1,6 @@
 package io.raftqueue.server.client;
 
 import io.raftqueue.internal.text.HostPort;
-import org.jspecify.annotations.Nullable;
 
 /** Says in one line why a node refused something, and what to do. */
 final class RefusalText {
@@ -28,8 +27,8 @@ final class RefusalText {
             case 401, 403 ->
                 CommandFailure.runtime(detail + "; give the token by --token-file=FILE or in " + Login.TOKEN);
             case 404 -> CommandFailure.nothing(detail);
-            case 408, 429, 500, 503, 504, 507 -> CommandFailure.temporary(detail + cure(answer.problem()));
-            default -> CommandFailure.runtime(detail + cure(answer.problem()));
+            case 408, 429, 500, 503, 504, 507 -> CommandFailure.temporary(detail + cure(answer));
+            default -> CommandFailure.runtime(detail + cure(answer));
         };
     }
 
@@ -42,9 +41,12 @@ final class RefusalText {
         };
     }
 
-    private static String cure(@Nullable String problem) {
-        return switch (String.valueOf(problem)) {
-            case "queue-full" -> "; \"queue set QUEUE maxMessages=N\" makes room, and so does whoever receives";
+    private static String cure(NodeClient.Answer answer) {
+        return switch (String.valueOf(answer.problem())) {
+            case "queue-full" -> // also if there are too many queues or keys, and then its detail says what helps
+                answer.detail().contains(" is full: ")
+                        ? "; \"queue set QUEUE maxMessages=N\" makes room, and so does whoever receives"
+                        : "";
             case "outcome-unknown" -> "; look before you repeat it";
             default -> "";
         };

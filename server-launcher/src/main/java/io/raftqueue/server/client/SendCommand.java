@@ -165,6 +165,7 @@ public final class SendCommand implements Callable<Integer> {
         boolean ended = false;
         while (!ended) {
             var batch = new ArrayList<byte[]>();
+            var numbers = new ArrayList<Long>();
             long bytes = 0;
             while (batch.size() < BatchSender.MESSAGES
                     && bytes < BatchSender.BYTES
@@ -180,25 +181,48 @@ public final class SendCommand implements Callable<Integer> {
                         own.put("key", Payload.quoted(key + "-" + lines.number()));
                     }
                     batch.add(Payload.message(line, contentType, own));
+                    numbers.add(lines.number());
                     bytes += line.length;
                 }
             }
-            synchronized (batchUnderWay) {
-                try {
-                    batches.send(batch, key != null);
-                } catch (CommandFailure e) {
-                    failed = true;
-                    progress.end();
-                    throw stopped(e, lines.number());
-                }
-                sent += batch.size();
-                throughLine = Math.max(skip, lines.number());
+            try {
+                store(batches, batch, numbers);
+            } catch (CommandFailure e) {
+                progress.end();
+                throw e;
             }
             progress.at(sent);
         }
         progress.end();
         Output out = server.output();
         out.done(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
+    }
+
+    /** In halves if the queue has no room for all of them: only a single line waits for room. */
+    private void store(BatchSender batches, List<byte[]> batch, List<Long> lines) throws InterruptedException {
+        int size = batch.size();
+        if (size > 0 && !storeWhole(batches, batch, lines.get(size - 1))) {
+            store(batches, batch.subList(0, size / 2), lines.subList(0, size / 2));
+            store(batches, batch.subList(size / 2, size), lines.subList(size / 2, size));
+        }
+    }
+
+    private boolean storeWhole(BatchSender batches, List<byte[]> batch, long lastLine) throws InterruptedException {
+        synchronized (batchUnderWay) {
+            try {
+                if (batch.size() == 1) {
+                    batches.send(batch, key != null);
+                } else if (!batches.sendIfRoom(batch, key != null)) {
+                    return false;
+                }
+            } catch (CommandFailure e) {
+                failed = true;
+                throw stopped(e, lastLine);
+            }
+            sent += batch.size();
+            throughLine = lastLine;
+            return true;
+        }
     }
 
     private CommandFailure stopped(CommandFailure cause, long lastLine) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.Main;
@@ -23,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -104,6 +107,21 @@ class CommandsTest {
         assertThat(bodies("lines")).containsExactly("{\"a\":1.50e+300}", "\"plain \\\"text\\\"\"", "\"[1,\"");
         assertThat(queue("receive", "lines", "--max=9", "--body").lines())
                 .containsExactly("{\"a\":1.50e+300}", "plain \"text\"", "[1,");
+    }
+
+    @Test
+    void moreLinesThanAQueueHoldsGoThroughItWhileSomebodyReceives() {
+        RaftQueue<String> narrow = node.queue("narrow", PayloadCodec.string());
+        narrow.configure(settings -> settings.maxMessages(7));
+        List<String> lines = IntStream.range(0, 50).mapToObj(i -> "line " + i).toList();
+        var received = CompletableFuture.supplyAsync(() -> lines.stream()
+                .map(line -> narrow.pollAsync(Duration.ofMinutes(1)).join())
+                .toList());
+
+        Typed sent = queueWith(String.join("\n", lines), "send", "narrow");
+
+        assertThat(sent).isEqualTo(new Typed(0, "{\"sent\":50}" + System.lineSeparator(), ""));
+        assertThat(received.join()).isEqualTo(lines);
     }
 
     @Test
@@ -267,6 +285,7 @@ class CommandsTest {
                 "peek own --max=0 | --max=0 is no number of messages",
                 "dead own --max=0 | --max=0 is no number of messages",
                 "tail own --max=-1 | --max=-1 is no number of messages",
+                "requeue own 0 | 0 is no id of a message",
                 "move own other --max=0 | --max=0 is no number of messages",
                 "send own x --content-type=text/\u00fc | the body does not say what to send",
                 "receive | QUEUE is missing",
