@@ -11,16 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 
 /** Entries proposed through {@code RaftHandle.setAsync} on the leader, until they are applied here. */
 final class EngineCalls {
     private record Call(long term, CompletableFuture<byte[]> caller) {}
 
-    private record Waiting(byte[] batch, OpenCall<byte[]> call) {}
-
     private final Consensus consensus;
     private final OpenCalls open;
-    private final List<Waiting> waiting = new ArrayList<>();
+    private final List<LongConsumer> waiting = new ArrayList<>();
     private final Map<Long, Call> calls = new TreeMap<>();
 
     EngineCalls(Consensus consensus, OpenCalls open) {
@@ -30,16 +29,16 @@ final class EngineCalls {
 
     /** An encoded batch waits for {@link #pump}, and so for the tick: see {@link ReplicaCore#tickMayWait}. */
     void add(byte[] batch, OpenCall<byte[]> call) {
-        waiting.add(new Waiting(batch, call));
+        waiting.add(now -> {
+            open.left(call);
+            if (call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY)) {
+                propose(batch, call.caller, now);
+            }
+        });
     }
 
     void pump(long now) {
-        for (Waiting each : waiting) {
-            open.left(each.call());
-            if (each.call().advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY)) {
-                propose(each.batch(), each.call().caller, now);
-            }
-        }
+        waiting.forEach(proposal -> proposal.accept(now));
         waiting.clear();
     }
 
