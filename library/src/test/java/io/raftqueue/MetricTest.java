@@ -42,11 +42,11 @@ class MetricTest {
             second.take();
             assertThat(taken.value()).isEqualTo(1);
             assertThat(taken.counter()).isTrue();
-            assertThat(current()).isEqualTo(names(node));
+            await().untilAsserted(() -> assertThat(current()).isEqualTo(names(node)));
 
             node.deleteQueue("first").join();
             await().until(() -> !registry.containsKey("raftqueue_queue_depth[queue, first]"));
-            assertThat(current()).isEqualTo(names(node));
+            await().untilAsserted(() -> assertThat(current()).isEqualTo(names(node)));
             removed.run();
             assertThat(registry).isEmpty();
         }
