@@ -317,6 +317,12 @@ public final class Consensus {
         return server.leadership == null ? server.time.last() : server.time.advance(now);
     }
 
+    /** Whether this server leads, has stood still, and the calendar lacks that time until its next tick has acted on it. */
+    public boolean stoodStill(long now) {
+        clusterTime(now);
+        return server.leadership != null && server.time.stoodStill();
+    }
+
     /** Milliseconds since the last message of this term's leader; 0 on the leader itself; -1 without a leader. */
     public long leaderSilentMillis(long now) {
         if (server.leader == null) {

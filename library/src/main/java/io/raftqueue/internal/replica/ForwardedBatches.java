@@ -75,10 +75,12 @@ final class ForwardedBatches {
 
     /**
      * Whether anything may be appended now: everything up to this term's no-op is applied, the disk has some room, and
-     * not too much is uncommitted.
+     * not too much is uncommitted. Not after a stall: the calendar would make up for it behind those entries, and take it from
+     * their delays and times to live.
      */
     private boolean accepts() {
         return core.ready()
+                && !core.consensus.stoodStill(core.now())
                 && !core.membership.cluster().awaitsOlderCluster()
                 && core.consensus.uncommittedBytes() <= mostBytes
                 && core.log.roomFor(0);
