@@ -57,6 +57,7 @@ final class FollowerLog {
         }
         compareCommitted(prev, r.prevTerm());
         long matched = take(prev, r.entries());
+        server.time.heard(r.term(), r.time()); // it counts only now if these are the first entries of this leader
         if (matched < prev + r.entries().size()) {
             bytesWithoutRoom = Math.max(1, bytesOf(r)); // there was no room after all
             return;
