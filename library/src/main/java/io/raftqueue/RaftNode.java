@@ -169,8 +169,8 @@ public interface RaftNode extends AutoCloseable {
 
     /**
      * Hands over leadership if this node leads, finishes requests in flight, and releases the directory. Callers that
-     * wait for a message get {@link ClosedException}. Further calls do nothing. It waits 30 seconds for a disk that
-     * hangs; then it returns with a warning in the log, and directory and raft port are free when the disk answers.
+     * wait for a message get {@link ClosedException}. Further calls do nothing. After its workers, it waits 30 seconds
+     * for a disk that hangs; then it returns with a warning in the log, and directory and raft port are free when the disk answers.
      */
     @Override
     void close();

@@ -60,7 +60,7 @@ public final class BackupReader {
             snapshot.install();
             ClockNote clock = content.origin().clock();
             if (clock != null) {
-                log.noteClockAtEnd(clock);
+                log.noteClockForGood(clock);
             }
             return content;
         }

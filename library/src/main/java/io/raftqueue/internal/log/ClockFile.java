@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@value #NAME}, with one {@link ClockNote}. It is written a few times a second at most and forced at a clean stop
- * only: it survives the end of the process, and after a power cut it may be some seconds older. A file that is missing or
+ * The file {@value #NAME}, with one {@link ClockNote}. It is written a few times a second at most and forced only at a clean
+ * stop, or when the older note would mislead: after a power cut it may be some seconds older. A file that is missing or
  * broken is no damage: then no time counts as passed while the node was down.
  *
  * <pre>

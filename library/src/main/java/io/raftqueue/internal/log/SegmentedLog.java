@@ -390,8 +390,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         }
     }
 
-    /** Notes the clocks for good, at a clean stop. */
-    public void noteClockAtEnd(ClockNote note) {
+    /** Notes the clocks so that it outlasts a power cut. */
+    public void noteClockForGood(ClockNote note) {
         if (gate.cause() != null || gate.isClosed()) {
             return; // it ended before, and not in good order
         }

@@ -85,6 +85,9 @@ final class Applier {
                 core.stored.reset(state);
                 core.restored.applied(entry.term());
             }
+            if (InternalEntryCodec.calendarAhead(entry.payload()) >= 0) {
+                core.deliveries.calendarMoved(core.now());
+            }
             return;
         }
         CommandBatch batch;

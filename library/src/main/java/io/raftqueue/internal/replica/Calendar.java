@@ -35,7 +35,7 @@ final class Calendar {
 
     private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** What another member's calendar showed at a time of this machine's monotonic clock. */
+    /** What a clock, or another member's calendar, showed at a time of this machine's monotonic clock. */
     private record Told(long millis, long at) {
         long millis(long now) {
             return millis + TimeUnit.NANOSECONDS.toMillis(now - at);
@@ -53,6 +53,17 @@ final class Calendar {
     private @Nullable Noted noted;
     private volatile boolean noting;
 
+    /** The note that a power cut would leave, at worst. */
+    private @Nullable ClockNote kept;
+
+    /** The wall clock as the newest tick began. */
+    private @Nullable Told wall;
+
+    /** The end of this member's last stall, while what waited through it may seem to be new. */
+    private @Nullable Long stalledUntil;
+
+    private long seenAhead;
+
     Calendar(ReplicaCore core) {
         this.core = core;
     }
@@ -60,9 +71,27 @@ final class Calendar {
     /** Reads what this member noted before its last end. Call it when the consensus has started. */
     void start() {
         latest = core.log.clock();
+        kept = latest;
         if (latest != null) {
             core.consensus.timeHeard(latest.term(), latest.time());
         }
+    }
+
+    /** Call it before anything that takes time, such as the fsync of a vote. */
+    void tickBegins(long now) {
+        if (wall != null && TimeUnit.NANOSECONDS.toMillis(now - wall.at()) > LIVE_MILLIS) {
+            stalledUntil = now;
+        } else if (stalledUntil != null && TimeUnit.NANOSECONDS.toMillis(now - stalledUntil) > 2 * LIVE_MILLIS) {
+            stalledUntil = null;
+        }
+        wall = new Told(core.world.wallMillis().getAsLong(), now);
+    }
+
+    /** The wall clock at this time. Read later, it would count twice what passed between: the cluster's time goes on from now. */
+    private long wallMillis(long now) {
+        return wall != null && wall.at() == now
+                ? wall.millis()
+                : core.world.wallMillis().getAsLong();
     }
 
     /** What this member knows of the clocks; null if nothing yet. From any thread. */
@@ -79,7 +108,7 @@ final class Calendar {
     /** A member wants to lead: tells it what time it is here. */
     void tell(UUID candidate) {
         if (latest != null && shared()) {
-            core.membership.send(candidate, new PeerMessage.Calendar(measured(latest)));
+            core.membership.send(candidate, new PeerMessage.Calendar(measured(latest, core.now())));
         }
     }
 
@@ -87,8 +116,8 @@ final class Calendar {
         others.put(member, new Told(millis, now));
     }
 
-    private long measured(ClockNote note) {
-        return core.world.wallMillis().getAsLong() - note.wallAhead();
+    private long measured(ClockNote note, long now) {
+        return wallMillis(now) - note.wallAhead();
     }
 
     /** Whether every member can read the calendar, now and in future. */
@@ -110,7 +139,7 @@ final class Calendar {
                 times[known++] = told.millis(now);
             } else if (latest != null
                     && member.incarnation().equals(core.world.self().incarnation())) {
-                times[known++] = measured(latest);
+                times[known++] = measured(latest, now);
             }
         }
         Arrays.sort(times, 0, known);
@@ -125,13 +154,23 @@ final class Calendar {
         long time = core.consensus.clusterTime(now);
         // The clock of the leader went on since its last message.
         long calendar = time + core.state().calendarAhead() + silent;
-        ClockNote note = new ClockNote(
-                core.consensus.term(), time, core.world.wallMillis().getAsLong() - calendar, shared());
+        long wallAhead = believed(wallMillis(now) - calendar);
+        ClockNote note = new ClockNote(core.consensus.term(), time, wallAhead, shared());
         latest = note;
         if (!noting && isNews(note, now)) {
             noted = new Noted(note, now);
             write(note);
         }
+    }
+
+    /**
+     * A stall looks like a clock that was set: by a message that waited through it, and in the tick in which it begins. So
+     * the older value stands until two ticks without a stall agree.
+     */
+    private long believed(long wallAhead) {
+        boolean steady = stalledUntil == null && Math.abs(wallAhead - seenAhead) <= SET_MILLIS;
+        seenAhead = wallAhead;
+        return steady || latest == null ? wallAhead : latest.wallAhead();
     }
 
     /** Whether this member has applied the entry with which its leader told the calendar. */
@@ -143,16 +182,25 @@ final class Calendar {
 
     private boolean isNews(ClockNote note, long now) {
         return noted == null
-                || note.shared() != noted.note().shared()
-                || Math.abs(note.wallAhead() - noted.note().wallAhead()) > SET_MILLIS
+                || corrects(note, noted.note())
                 || (core.state().nextDue() < Long.MAX_VALUE && now - noted.at() >= NOTE_NANOS);
     }
 
+    private static boolean corrects(ClockNote note, ClockNote older) {
+        return note.shared() != older.shared() || Math.abs(note.wallAhead() - older.wallAhead()) > SET_MILLIS;
+    }
+
     private void write(ClockNote note) {
+        boolean forGood = kept == null || corrects(note, kept);
+        kept = forGood ? note : kept;
         noting = true;
         core.world.background().execute(() -> {
             try {
-                core.log.noteClock(note);
+                if (forGood) {
+                    core.log.noteClockForGood(note);
+                } else {
+                    core.log.noteClock(note);
+                }
             } finally {
                 noting = false;
             }
@@ -162,7 +210,7 @@ final class Calendar {
     /** Notes the last time for good. The raft thread has ended. */
     void close() {
         if (latest != null) {
-            core.log.noteClockAtEnd(latest);
+            core.log.noteClockForGood(latest);
         }
     }
 }

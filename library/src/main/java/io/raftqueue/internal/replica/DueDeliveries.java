@@ -25,6 +25,9 @@ final class DueDeliveries {
     /** Leases and delays that end within this time share one entry. */
     private static final long PASS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    /** Reads wait no longer for what fell due without a leader: that may be much, or the disk full. */
+    private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final long REWRITE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -45,9 +48,22 @@ final class DueDeliveries {
     private CompletableFuture<Result> rewriting = passing;
     private long passedAt;
     private long rewroteAt;
+    private long movedTo = -1;
+    private long movedAt;
 
     DueDeliveries(ReplicaCore core) {
         this.core = core;
+    }
+
+    /** A leader's first entry was applied, with the time that passed without one. */
+    void calendarMoved(long now) {
+        movedTo = core.state().time();
+        movedAt = now;
+    }
+
+    /** Whether something that fell due by then has not ended yet. A read would show it as it was before. */
+    boolean areBehind(long now) {
+        return movedTo >= 0 && now - movedAt < CATCH_UP_NANOS && core.state().due(movedTo) != null;
     }
 
     void tick(long now) {

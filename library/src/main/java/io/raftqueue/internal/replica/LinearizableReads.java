@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -29,6 +30,7 @@ final class LinearizableReads {
     private final OpenCalls calls;
     private final LongConsumer ask;
     private final LongConsumer cancel;
+    private final BooleanSupplier held;
     private final Executor completions;
     private final Map<Long, Question> questions = new LinkedHashMap<>();
     private List<OpenCall<Void>> waiting = new ArrayList<>();
@@ -38,11 +40,14 @@ final class LinearizableReads {
      * @param ask asks the consensus for the index, by the number of the question. It asks the leader, and asks again
      *     after a failover
      * @param cancel tells it that the question is no longer needed
+     * @param held whether the state must not be read just now
      */
-    LinearizableReads(OpenCalls calls, LongConsumer ask, LongConsumer cancel, Executor completions) {
+    LinearizableReads(
+            OpenCalls calls, LongConsumer ask, LongConsumer cancel, BooleanSupplier held, Executor completions) {
         this.calls = calls;
         this.ask = ask;
         this.cancel = cancel;
+        this.held = held;
         this.completions = completions;
     }
 
@@ -85,7 +90,7 @@ final class LinearizableReads {
     }
 
     void applied(long applied) {
-        if (questions.isEmpty()) {
+        if (questions.isEmpty() || held.getAsBoolean()) {
             return;
         }
         questions.values().removeIf(q -> {

@@ -74,7 +74,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
     final Membership membership;
     final Calendar calendar = new Calendar(this);
     final RestoredMark restored;
-    private final DueDeliveries deliveries = new DueDeliveries(this);
+    final DueDeliveries deliveries = new DueDeliveries(this);
     private long readyFrom;
     private boolean leaderChanged;
     private final List<Member> needSnapshot = new ArrayList<>();
@@ -107,7 +107,11 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         this.engineCalls = new EngineCalls(consensus, calls);
         this.session = new ClientSession(this, epoch);
         this.reads = new LinearizableReads(
-                calls, id -> consensus.readIndex(id, now), consensus::cancelRead, world.completions());
+                calls,
+                id -> consensus.readIndex(id, now),
+                consensus::cancelRead,
+                () -> deliveries.areBehind(now),
+                world.completions());
         this.forwarded = new ForwardedBatches(this);
         this.transfers = new SnapshotTransfers(this, epoch << 16);
         this.sync = new LogSync(this);
@@ -165,6 +169,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
     @Override
     public void tick(long time) {
         now = time;
+        calendar.tickBegins(time);
         consensus.tick(time);
         membership.tick(time);
         session.tick(time);
@@ -172,6 +177,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
             reads.refuseBehind(log.lastIndex(), disk::refusal);
         }
         reads.tick();
+        reads.applied(state().appliedIndex()); // for those that were held back
         endCallsOfRemoved();
         calendar.tick(time);
         deliveries.tick(time);

@@ -214,7 +214,7 @@ class FullDiskTest {
             f.log.noteClock(new ClockNote(1, 2_000, 5, true));
             assertThat(f.log.failure()).isNull();
             disk.faultIn(2, SimulatedDisk.Fault.NO_SPACE);
-            f.log.noteClockAtEnd(before);
+            f.log.noteClockForGood(before);
             assertThat(f.log.failure()).isNull();
         }
         try (LogFixture again = LogFixture.open(disk.killed())) {

@@ -1,0 +1,70 @@
+package io.raftqueue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.codec.PayloadCodec;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What fell due while all nodes were down is due at the start: for the first call, too. */
+@Tag("slow")
+@Timeout(60)
+class DueAtTheStartTest {
+    private static final Duration TIME = Duration.ofSeconds(1);
+
+    /** The first call may come before the leader's first tick, or after it. */
+    private static final int NODES = 10;
+
+    @TempDir
+    Path directory;
+
+    private RaftNode start(int number) {
+        return RaftNode.builder()
+                .directory(directory.resolve("node" + number))
+                .standalone()
+                .fsync(false)
+                .jmx(false)
+                .diskWatermarkBytes(0)
+                .start();
+    }
+
+    /** What the first call answers on each node, after it was down for longer than {@link #TIME}. */
+    private <T> List<T> firstCalls(SendOptions options, Function<RaftQueue<String>, T> call) {
+        for (int i = 0; i < NODES; i++) {
+            try (RaftNode node = start(i)) {
+                node.queue("jobs", PayloadCodec.string()).send("job", options);
+                await().until(() -> !node.queues().isEmpty());
+            }
+        }
+        Instant longOver = Instant.now().plus(TIME.multipliedBy(2));
+        await().until(() -> Instant.now().isAfter(longOver));
+        List<T> answers = new ArrayList<>();
+        for (int i = 0; i < NODES; i++) {
+            try (RaftNode node = start(i)) {
+                answers.add(call.apply(node.queue("jobs", PayloadCodec.string())));
+            }
+        }
+        return answers;
+    }
+
+    /** A program that starts, works until the queue is empty, and ends. */
+    @Test
+    void theFirstPollHasTheMessageWhoseDelayIsOver() {
+        assertThat(firstCalls(SendOptions.none().delay(TIME), RaftQueue::poll)).containsOnly("job");
+    }
+
+    @Test
+    void theFirstLookCountsNoMessageWhoseLifeIsOver() {
+        assertThat(firstCalls(SendOptions.none().timeToLive(TIME), RaftQueue::size))
+                .containsOnly(0L);
+    }
+}

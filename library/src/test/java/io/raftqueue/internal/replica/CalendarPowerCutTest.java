@@ -1,0 +1,63 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A power cut takes what was not forced. The first note of the clocks, and one that corrects it, must outlast that. */
+class CalendarPowerCutTest {
+    private static void send(NodeStory story, long delayMillis, long lifeMillis) {
+        var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), delayMillis, lifeMillis);
+        story.answered(
+                story.submit(story.leader(), new SendingCommand.SendEach(NodeStory.QUEUE, List.of(sending)), 30));
+    }
+
+    private static int taken(NodeStory story) {
+        Result taken = story.answered(story.submit(story.leader(), new Command.Take(NodeStory.QUEUE, 1), 30));
+        return ((Result.Taken) taken).count();
+    }
+
+    private static void powerCut(NodeStory story, int seconds) {
+        for (SimulatedMember member : story.nodes.members) {
+            member.disk = member.disk.crash(write -> false);
+            story.nodes.crash(member, false);
+        }
+        story.passes(seconds);
+        List.copyOf(story.nodes.members).forEach(story.nodes::start);
+        story.within(30, () -> story.leaderOrNull() != null);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aDelayGoesOnThroughTheFirstPowerCut(int voters) {
+        NodeStory story = new NodeStory(voters);
+        send(story, 30_000, -1);
+        story.passes(5);
+
+        powerCut(story, 60);
+
+        assertThat(taken(story)).isEqualTo(1);
+    }
+
+    /** Machines without a battery for their clock: it is set soon after each start. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void clocksThatWereSetBeforeAPowerCutEndNothingEarly(int voters) {
+        NodeStory story = new NodeStory(voters);
+        story.passes(2);
+        story.nodes.members.forEach(member -> member.core.calendar.close()); // an older note is on the disk
+        story.nodes.members.forEach(member -> member.wallError = 3_600_000);
+        story.passes(2);
+        send(story, -1, 600_000);
+        story.passes(5);
+
+        powerCut(story, 10);
+
+        assertThat(taken(story)).as("it lives for ten minutes").isEqualTo(1);
+    }
+}

@@ -1,0 +1,88 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A heartbeat that waited through a follower's stall does not say what time it is. */
+@Timeout(120)
+class StalledFollowerTest {
+    private static final long HOUR_MILLIS = 3_600_000;
+    private static final Duration STALL = Duration.ofSeconds(7);
+    private static final Duration LIFE = Duration.ofSeconds(5);
+
+    private static Command send(long delayMillis, long lifeMillis, String queue) {
+        var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), delayMillis, lifeMillis);
+        return new SendingCommand.SendEach(queue, List.of(sending));
+    }
+
+    /** Machines are not paused in the same instant: the followers find the last heartbeat when they go on. */
+    @Test
+    void aDelayGoesOnWhileAllArePausedOneAfterTheOther() {
+        NodeStory story = new NodeStory(3);
+        story.answered(story.submit(story.leader(), send(30_000, -1, NodeStory.QUEUE), 30));
+        story.passes(1);
+        story.followers().forEach(m -> m.paused = true);
+        for (int i = 0; i < 25; i++) {
+            story.step();
+        }
+        story.nodes.members.forEach(m -> m.paused = true);
+        story.passes(60);
+        story.nodes.members.forEach(m -> m.paused = false);
+        story.nodes.members.forEach(
+                m -> { // as the raft thread does: what waited goes before the tick
+                    for (int from = 0; from < 3; from++) {
+                        while (story.nodes.network.pending(from, m.slot)) {
+                            m.receive(story.nodes.network.poll(from, m.slot, false));
+                        }
+                    }
+                });
+        story.passes(5);
+        story.within(30, () -> story.leaderOrNull() != null);
+
+        Result taken = story.answered(story.submit(story.leader(), new Command.Take(NodeStory.QUEUE, 1), 30));
+
+        assertThat(((Result.Taken) taken).count())
+                .as("a delay of 30 s, after 66 s")
+                .isEqualTo(1);
+    }
+
+    @Test
+    @Tag("slow")
+    void aMessageExpiresWhileTheDiskOfTheOnlyFollowerHangs(@TempDir Path directory) {
+        try (var cluster = new ReplicasFixture(directory, 3)) {
+            int leader = cluster.awaitLeader();
+            cluster.kill(cluster.follower());
+            RunningReplica follower = cluster.replica(cluster.follower());
+            submit(cluster.replica(leader), send(HOUR_MILLIS, -1, "other"));
+            await().until(() -> follower.core.calendar.latest() != null);
+            submit(cluster.replica(leader), send(-1, LIFE.toMillis(), ReplicasFixture.QUEUE));
+            var disk = new CompletableFuture<Void>();
+            follower.core.world.raftThread().accept(disk::join);
+            await().pollDelay(STALL).until(() -> true);
+            disk.complete(null);
+
+            Result taken = submit(follower, new Command.Take(ReplicasFixture.QUEUE, 1));
+
+            assertThat(((Result.Taken) taken).count())
+                    .as("a time to live of %s, after %s", LIFE, STALL)
+                    .isZero();
+        }
+    }
+
+    private static Result submit(Replica replica, Command command) {
+        return replica.submit(command, ReplicasFixture.in(Duration.ofMinutes(1)))
+                .join();
+    }
+}
