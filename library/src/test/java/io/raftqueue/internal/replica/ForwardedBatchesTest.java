@@ -229,7 +229,9 @@ class ForwardedBatchesTest {
         core.consensus.transferLeadership(B, node.now);
         comes(A, 1, 1);
         assertThat(appended()).isEmpty();
-        core.consensus.flush(node.now += 10_000 * LoneCore.MILLI); // it gives up
+        for (int i = 0; i < 100; i++) { // it gives up; in one step, it would have stood still
+            core.consensus.flush(node.now += 100 * LoneCore.MILLI);
+        }
         comes(A, 1, 1);
         assertThat(appended()).containsExactly("A1:1");
     }
