@@ -28,9 +28,9 @@ public final class RaftChannel implements AutoCloseable {
         NodeStatus status();
 
         /**
-         * Appends an encoded {@code CommandBatch}, on the leader only.
+         * Submits the commands of an encoded {@code CommandBatch}, on the leader only.
          *
-         * @return the encoded results, once the batch is committed and applied here
+         * @return the encoded results, once all are committed and applied here
          */
         CompletableFuture<byte[]> append(byte[] batch);
 

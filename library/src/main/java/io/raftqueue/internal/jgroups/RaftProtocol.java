@@ -146,7 +146,7 @@ final class RaftProtocol extends RAFT {
         return node.status().lastLogIndex();
     }
 
-    /** Appends an encoded {@code CommandBatch}. Callers of the queues do not use this: they have sessions. */
+    /** See {@link RaftChannel.Node#append}. */
     @Override
     public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, Options options) {
         var answer = new CompletableFuture<byte[]>(); // not a dependent one, which would wrap the exception

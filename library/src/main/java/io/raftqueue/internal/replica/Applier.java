@@ -110,8 +110,6 @@ final class Applier {
         }
         if (own && batch.epoch() == core.session.epoch()) {
             answered(batch.serial(), outcome);
-        } else {
-            core.engineCalls.applied(entry.index(), entry.term(), outcome);
         }
     }
 

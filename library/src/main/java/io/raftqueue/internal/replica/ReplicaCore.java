@@ -66,7 +66,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
     final LatencyHistogram fsyncLatency = new LatencyHistogram();
     final LatencyHistogram commitLatency = new LatencyHistogram();
     final StateWatcher stored;
-    final EngineCalls engineCalls;
     final MemberClocks clocks = new MemberClocks();
 
     final Applier applier;
@@ -104,7 +103,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
                 this);
         this.heap = new HeapRoom(world.heap());
         this.calls = new OpenCalls(world.self().name(), heap.underWay);
-        this.engineCalls = new EngineCalls(consensus, calls);
         this.session = new ClientSession(this, epoch);
         this.reads = new LinearizableReads(
                 calls,
@@ -218,7 +216,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         session.pump(time);
         reads.pump();
         forwarded.pump();
-        engineCalls.pump(time);
         consensus.flush(time, forwarded.newestOfOthers());
         boolean othersSuffice = leadsOthers();
         sync.pump(othersSuffice);
@@ -339,7 +336,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         forwarded.termChanged();
         if (from == RaftRole.LEADER) {
             membership.deposed();
-            engineCalls.deposed();
             transfers.stopSending();
             needSnapshot.clear();
         }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MemberStatus;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
@@ -65,7 +66,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     /** Ends the calls whose deadline has passed, whatever the raft thread does. */
     private final ScheduledThreadPoolExecutor deadlines;
 
-    private final Duration deadline;
+    private final NodeOptions options;
     private final FullQueues fullQueues = new FullQueues();
     private final DeadLetterNews deadLetters = new DeadLetterNews();
     private final ClusterEventLog watch;
@@ -77,7 +78,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         this.stack =
                 Uninterruptible.supply("raftqueue-start", () -> ReplicaStack.open(options, this, this, this::fail));
         this.core = stack.core;
-        this.deadline = options.deadline();
+        this.options = options;
         this.published = stack.published;
         Uninterruptible.run("raftqueue-start", this::connect);
         this.deadlines = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-deadlines-" + id()));
@@ -222,16 +223,21 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public CompletableFuture<byte[]> append(byte[] batch) {
-        RaftQueueException refusal = null;
-        for (Command command : CommandCodec.decode(batch).commands()) { // the log must not get what nobody can read
-            if (refusal == null) {
-                refusal = published.refusal(command, HeapRoom.growth(command, core.stored::of));
-            }
+        // Its sender, epoch and serial are ignored: the state would refuse them, or take them for those of this node.
+        List<Command> commands = CommandCodec.decode(batch).commands();
+        RuntimeException refusal = EngineBatch.refusal(commands, options);
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
         }
-        long now = System.nanoTime();
-        var entry = new OpenCall<byte[]>(
-                new CompletableFuture<>(), ignored -> {}, batch.length, true, now + deadline.toNanos(), now);
-        return enter(entry, refusal, call -> core.engineCalls.add(batch, call));
+        Role role = status().role();
+        if (role != Role.LEADER) { // as in jgroups-raft, whose programs may count on it
+            return CompletableFuture.failedFuture(
+                    role == Role.SHUTDOWN
+                            ? ended()
+                            : new NoLeaderException("not applied: not leader (" + situation() + ")"));
+        }
+        return EngineBatch.answer(
+                submitTogether(commands, System.nanoTime() + options.deadline().toNanos()));
     }
 
     @Override
@@ -242,7 +248,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     /** Reads on the raft thread what only that thread may read. */
     private <T> CompletableFuture<T> read(Supplier<T> reading) {
         long now = System.nanoTime();
-        return enter(OpenCall.<T>read(new CompletableFuture<>(), now + deadline.toNanos(), now), null, call -> {
+        long deadline = now + options.deadline().toNanos();
+        return enter(OpenCall.<T>read(new CompletableFuture<>(), deadline, now), null, call -> {
             core.calls.left(call);
             call.caller.complete(reading.get());
         });
@@ -484,7 +491,6 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         core.session.close(this::ended, why);
         core.reads.close(this::ended);
         core.membership.requests().close(this::ended);
-        core.engineCalls.deposed();
         core.snapshots.close(this::ended);
         core.calls.close(this::ended);
         stack.channel.roleChanged(ReplicaCore.role(core.consensus.role()), Role.SHUTDOWN);

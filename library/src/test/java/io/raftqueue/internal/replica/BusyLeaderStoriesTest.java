@@ -8,8 +8,6 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
 import java.nio.ByteBuffer;
@@ -19,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -179,16 +176,6 @@ class BusyLeaderStoriesTest {
         var read = new CompletableFuture<Void>();
         follower.read(read, SOON);
         return read;
-    }
-
-    @Test
-    void anEntryOfTheEnginesHandleReachesAllSoon() {
-        isBusy();
-        var answer = new CompletableFuture<byte[]>();
-        var batch = new CommandBatch(new UUID(7, 7), 1, 1, List.of(new Command.Purge(NodeStory.QUEUE)));
-        leader.raftTasks.add(() -> leader.core.engineCalls.propose(CommandCodec.encode(batch), answer, leader.now()));
-        soon(answer::isDone);
-        soon(() -> nodes.members.stream().allMatch(this::knowsAll));
     }
 
     @Test

@@ -44,9 +44,8 @@ class EngineHandleTest {
     void theEnginesOwnHandleWorksOnTheLeader() throws Exception {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
-            UUID caller = cluster.replica(leader).core.world.self().incarnation();
             byte[] batch = CommandCodec.encode(new CommandBatch(
-                    caller, 1L << 40, 1, List.of(new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")))));
+                    new UUID(7, 7), 1, 1, List.of(new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")))));
             byte[] answer =
                     handle(cluster, leader).setAsync(batch, 0, batch.length).get(60, TimeUnit.SECONDS);
             assertThat(ResultCodec.decode(answer)).hasSize(1).first().isInstanceOf(Result.Sent.class);
@@ -58,7 +57,6 @@ class EngineHandleTest {
                     .hasMessageContaining("not leader");
             assertThatThrownBy(() -> handle(cluster, leader).getAsync(batch, 0, batch.length))
                     .isInstanceOf(UnsupportedOperationException.class);
-            // A session that the engine's caller ended goes on under a newer number, and nobody notices.
             cluster.send(leader, "b").join();
             assertThat(cluster.depth(leader)).isEqualTo(2);
         }

@@ -15,7 +15,6 @@ import io.raftqueue.internal.queue.MessageBody;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -114,10 +113,9 @@ class SnapshotTransfersTest {
     /** A caller is served. */
     private void append(int bytes) {
         var body = new MessageBody(new byte[bytes], "", Map.of(), 0, null);
-        core.engineCalls.propose(
+        core.consensus.propose(
                 CommandCodec.encode(new CommandBatch(
                         LAGGING.incarnation(), core.log.lastIndex(), 1, List.of(new Command.Send("q", body)))),
-                new CompletableFuture<>(),
                 node.now);
         node.endOfBatch(core);
     }

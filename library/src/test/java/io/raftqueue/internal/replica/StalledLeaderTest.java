@@ -12,6 +12,7 @@ import io.raftqueue.internal.queue.SendingCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Tag;
@@ -36,8 +37,8 @@ class StalledLeaderTest {
     void soHasOneThatComesByTheHandleOfTheEngine(@TempDir Path directory) {
         outlivesTheStall(
                 directory,
-                (replica, send) -> replica.append(CommandCodec.encode(
-                        new CommandBatch(replica.core.world.self().incarnation(), 1L << 40, 1, List.of(send)))));
+                (replica, send) ->
+                        replica.append(CommandCodec.encode(new CommandBatch(new UUID(7, 7), 1, 1, List.of(send)))));
     }
 
     private static void outlivesTheStall(
