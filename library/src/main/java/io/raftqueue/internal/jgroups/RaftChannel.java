@@ -43,9 +43,7 @@ public final class RaftChannel implements AutoCloseable {
     private final RaftHandle handle;
 
     public RaftChannel(String name, Node node, SegmentedLog log, PeerConnections connections) throws Exception {
-        this.raft = new RaftProtocol(node);
-        raft.log(new EngineLog(log, raft::commitIndex));
-        raft.raftId(name);
+        this.raft = new RaftProtocol(name, node, log);
         this.channel = new JChannel(new PeerTransport(connections), raft);
         channel.setName(name);
         channel.addAddressGenerator(() -> address(name));

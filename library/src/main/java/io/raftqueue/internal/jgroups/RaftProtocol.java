@@ -1,13 +1,18 @@
 package io.raftqueue.internal.jgroups;
 
 import io.raftqueue.MemberStatus;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.log.SegmentedLog;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jgroups.Address;
 import org.jgroups.Event;
+import org.jgroups.protocols.raft.Log;
 import org.jgroups.protocols.raft.RAFT;
 import org.jgroups.protocols.raft.Role;
 import org.jgroups.raft.Options;
@@ -30,8 +35,12 @@ final class RaftProtocol extends RAFT {
     /** Each change of role is told after the one before. */
     private CompletableFuture<?> told = CompletableFuture.completedFuture(null);
 
-    RaftProtocol(RaftChannel.Node node) {
+    private final AtomicBoolean started = new AtomicBoolean();
+
+    RaftProtocol(String name, RaftChannel.Node node, SegmentedLog segments) {
         this.node = node;
+        raft_id = name;
+        log_impl = new EngineLog(segments, () -> node.status().commitIndex());
     }
 
     @Override
@@ -39,6 +48,9 @@ final class RaftProtocol extends RAFT {
 
     @Override
     public void start() {
+        if (started.getAndSet(true)) { // a second raft thread would share what only one may use
+            throw new UnsupportedOperationException("a node starts once, by RaftNode.builder()");
+        }
         node.start();
     }
 
@@ -115,10 +127,11 @@ final class RaftProtocol extends RAFT {
         return node.status().role() == io.raftqueue.Role.LEADER;
     }
 
-    /** The address of the leader's channel, or null if no leader is known. */
+    /** The address of the leader's channel, or null if no leader is known or this node has ended. */
     @Override
     public @Nullable Address leader() {
-        String leader = node.status().leaderId();
+        NodeStatus status = node.status();
+        String leader = status.role() == io.raftqueue.Role.SHUTDOWN ? null : status.leaderId();
         return leader == null ? null : RaftChannel.address(leader);
     }
 
@@ -129,6 +142,11 @@ final class RaftProtocol extends RAFT {
                 .filter(MemberStatus::voter)
                 .map(MemberStatus::id)
                 .toList();
+    }
+
+    @Override
+    public int majority() {
+        return members().size() / 2 + 1;
     }
 
     @Override
@@ -146,6 +164,37 @@ final class RaftProtocol extends RAFT {
         return node.status().lastLogIndex();
     }
 
+    @Override
+    public long currentLogSize() {
+        return logSizeInBytes();
+    }
+
+    @Override
+    public String dumpLog() {
+        return dumpLog(Long.MAX_VALUE);
+    }
+
+    @Override
+    public String dumpLog(long newest) {
+        var lines = new StringBuilder();
+        long last = log_impl.lastAppended();
+        log_impl.forEach(
+                (entry, index) ->
+                        lines.append("index=" + index + ", term=" + entry.term() + " (" + entry.length() + " bytes)\n"),
+                last - newest + 1,
+                last);
+        return lines.toString();
+    }
+
+    /** Does nothing: the node has a cache, and this one would not learn of new entries. */
+    @Override
+    public void enableLogCache() {}
+
+    @Override
+    public String toString() {
+        return "RAFT of " + node.status();
+    }
+
     /** See {@link RaftChannel.Node#append}. */
     @Override
     public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, Options options) {
@@ -155,6 +204,15 @@ final class RaftProtocol extends RAFT {
                         (results, e) -> e == null ? answer.complete(results) : answer.completeExceptionally(e),
                         callbacks);
         return answer;
+    }
+
+    @Override
+    public CompletableFuture<byte[]> setAsync(
+            byte[] buffer, int offset, int length, boolean internal, Options options) {
+        if (internal) {
+            throw ofMembers();
+        }
+        return setAsync(buffer, offset, length, options);
     }
 
     /** Not supported: in jgroups-raft, a read can commit entries that no majority has. */
@@ -182,5 +240,62 @@ final class RaftProtocol extends RAFT {
     @Override
     public CompletableFuture<Void> snapshotAsync() {
         throw new UnsupportedOperationException("a node takes its snapshots itself, as its log grows");
+    }
+
+    /** Programs for jgroups-raft set it, so the id that the node has is accepted. */
+    @Override
+    public RAFT raftId(String id) {
+        if (!raft_id.equals(id)) {
+            throw new UnsupportedOperationException("this node is " + raft_id + ": RaftNode.builder() sets the id");
+        }
+        return this;
+    }
+
+    @Override
+    public RAFT log(Log other) {
+        throw new UnsupportedOperationException("a node has its own log, in its directory");
+    }
+
+    @Override
+    public RAFT members(Collection<String> members) {
+        throw ofMembers();
+    }
+
+    @Override
+    public int currentTerm(long term) {
+        throw ofElections();
+    }
+
+    @Override
+    public long createNewTerm() {
+        throw ofElections();
+    }
+
+    @Override
+    public RAFT votedFor(Address member) {
+        throw ofElections();
+    }
+
+    @Override
+    public RAFT leader(Address leader) {
+        throw ofElections();
+    }
+
+    @Override
+    public RAFT setLeaderAndTerm(Address leader, long term) {
+        throw ofElections();
+    }
+
+    @Override
+    public int trySetLeaderAndTerm(Address leader, long term) {
+        throw ofElections();
+    }
+
+    private static UnsupportedOperationException ofMembers() {
+        return new UnsupportedOperationException("members change by RaftNode.join and RaftNode.remove");
+    }
+
+    private static UnsupportedOperationException ofElections() {
+        return new UnsupportedOperationException("elections set term, vote and leader: use RaftNode.lead");
     }
 }
