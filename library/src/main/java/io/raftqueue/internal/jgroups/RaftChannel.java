@@ -62,9 +62,9 @@ public final class RaftChannel implements AutoCloseable {
         channel.connect(CLUSTER);
     }
 
-    /** Tells the role listeners of jgroups-raft. Call it on the raft thread, or after its end. */
-    public void roleChanged(Role from, Role to) {
-        raft.roleChanged(from, to);
+    /** Tells the role listeners of jgroups-raft. They hear nothing after {@link Role#SHUTDOWN}. */
+    public void roleChanged(Role to) {
+        raft.roleChanged(to);
     }
 
     /**

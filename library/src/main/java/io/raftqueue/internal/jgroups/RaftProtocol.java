@@ -35,6 +35,9 @@ final class RaftProtocol extends RAFT {
     /** Each change of role is told after the one before. */
     private CompletableFuture<?> told = CompletableFuture.completedFuture(null);
 
+    /** The consensus begins as a learner. */
+    private io.raftqueue.Role last = io.raftqueue.Role.LEARNER;
+
     private final AtomicBoolean started = new AtomicBoolean();
 
     RaftProtocol(String name, RaftChannel.Node node, SegmentedLog segments) {
@@ -91,7 +94,12 @@ final class RaftProtocol extends RAFT {
         return this;
     }
 
-    void roleChanged(io.raftqueue.Role from, io.raftqueue.Role to) {
+    synchronized void roleChanged(io.raftqueue.Role to) {
+        io.raftqueue.Role from = last;
+        if (from == io.raftqueue.Role.SHUTDOWN) { // the raft thread may finish its batch after that
+            return;
+        }
+        last = to;
         if (role(from) != role(to)) {
             for (RoleChange listener : listeners) {
                 told = told.handleAsync((before, failure) -> tell(listener, role(to)), callbacks);

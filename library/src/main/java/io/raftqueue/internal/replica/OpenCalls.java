@@ -89,11 +89,19 @@ public final class OpenCalls {
     /** The node ends. Fails the calls that nothing else has ended, such as the one whose task stopped the raft thread. */
     public void close(Supplier<? extends RuntimeException> notApplied) {
         for (OpenCall<?> call = open.poll(); call != null; call = open.poll()) {
+            if (call.caller.isDone()) {
+                continue;
+            }
+            // The raft thread may still run, and must not begin a call that was told "not applied".
+            RuntimeException why = notApplied.get();
+            if (call.end(Stage.HANDED_IN, why) || call.end(Stage.WAITING, why)) {
+                continue;
+            }
             call.caller.completeExceptionally(
                     call.changes && call.get() == Stage.UNDER_WAY
                             ? new OutcomeUnknownException("outcome unknown: " + node
                                     + " ended before it was confirmed; it may have been applied, or may still be")
-                            : notApplied.get());
+                            : why);
         }
     }
 

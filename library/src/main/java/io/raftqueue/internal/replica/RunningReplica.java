@@ -416,7 +416,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public void roleChanged(Role from, Role to, long term) {
         published.post(System.nanoTime(), true);
-        stack.channel.roleChanged(from, to);
+        stack.channel.roleChanged(to);
         tell(l -> l.roleChanged(from, to, term));
     }
 
@@ -492,8 +492,13 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         core.reads.close(this::ended);
         core.membership.requests().close(this::ended);
         core.snapshots.close(this::ended);
+        endForCallers();
+    }
+
+    /** The part of the end that needs nothing of the raft thread, which may still wait for the disk. */
+    private void endForCallers() {
         core.calls.close(this::ended);
-        stack.channel.roleChanged(ReplicaCore.role(core.consensus.role()), Role.SHUTDOWN);
+        stack.channel.roleChanged(Role.SHUTDOWN);
     }
 
     @Override
@@ -517,6 +522,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             var unused = deadlines.schedule(() -> inTime.complete(false), patience.toNanos(), TimeUnit.NANOSECONDS);
             if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> end(inGoodOrder), inTime)) {
                 LOG.warn("node {} still waits for its disk; its directory is in use until that answers", id());
+                endForCallers();
                 closeDone.complete(null);
             }
         }

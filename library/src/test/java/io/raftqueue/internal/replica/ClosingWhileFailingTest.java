@@ -139,7 +139,12 @@ class ClosingWhileFailingTest {
             disk.complete(null);
         }
         assertThatThrownBy(call::join).hasCauseInstanceOf(RaftQueueException.class);
-        alone().crash();
+        await().atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("in use"))
+                .until(() -> {
+                    alone().crash();
+                    return true;
+                });
     }
 
     /** Whoever calls just then must not take it for a node that somebody closed. */
