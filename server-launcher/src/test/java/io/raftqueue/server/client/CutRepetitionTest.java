@@ -1,0 +1,30 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A node answers 400 to a body that was cut on its way. That says nothing of its content, nor of an earlier try. */
+class CutRepetitionTest extends BehindProxy {
+    @Test
+    void sendDoesNotDenyWhatItsFirstTryStored() {
+        proxy(with("1000000"), BehindProxy::loses, BehindProxy::cuts);
+
+        Typed sent = piped(numbers(3), "send", name);
+
+        assertThat(stored()).isEqualTo(numbers(3));
+        assertThat(sent.err()).doesNotContain("were not sent", "nothing was sent");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4, 40})
+    void importStoresNothingTwice(int count) {
+        proxy(with("1000000"), BehindProxy::loses, BehindProxy::cuts);
+
+        Typed imported = piped(numbers(count), "import", "--to=" + name);
+
+        assertThat(stored().size()).as(imported.toString()).isEqualTo(count);
+    }
+}
