@@ -1,0 +1,20 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A line that is no JSON is named, and the others are stored. */
+class ImportOddLinesTest extends BehindProxy {
+    /** Two values, as when a file without a last line end is joined to another; zeros, as after a crash; UTF-16. */
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"a\":2}{\"a\":3}", "12 13", "\0\0\0\0\0\0\0{\"a\":2}", "{\0\"\0a\0\"\0:\0002\0}\0"})
+    void itDoesNotEndTheImport(String odd) {
+        Typed imported = piped(List.of("1", odd, "3"), "import", "--to=" + name);
+
+        assertThat(imported.err()).startsWith("line 2 was not imported").hasLineCount(1);
+        assertThat(stored()).containsExactly("1", "3");
+    }
+}
