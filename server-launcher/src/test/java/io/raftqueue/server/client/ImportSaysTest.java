@@ -1,0 +1,63 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What an import says of its messages is true. */
+class ImportSaysTest extends BehindProxy {
+    private static final String FORGOTTEN =
+            "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"begin a new session\"}";
+
+    private String line(String state, String payload) {
+        return "{\"queue\":\"" + name + "\",\"state\":\"" + state + "\",\"id\":\"1\"," + payload + "}";
+    }
+
+    @Test
+    void aBatchInDoubtIsNamed() {
+        proxy(with("1000001"), BehindProxy::loses, request -> page(410, FORGOTTEN));
+
+        Typed imported = piped(numbers(3), "import", "--to=" + name);
+
+        assertThat(stored()).hasSize(3);
+        assertThat(imported.err()).contains("may be stored");
+    }
+
+    /** Its keys are random, so no later run finds them. */
+    @Test
+    void withAgainItPromisesNoSafeRepetition() {
+        proxy(with("1001000"), request -> page(404, "ends the first run"));
+
+        Typed first = piped(numbers(1_001), "import", "--to=" + name, "--again");
+        piped(numbers(1_001), "import", "--to=" + name, "--again");
+
+        if (first.err().contains("a repeated import leaves out what was stored")) {
+            assertThat(stored().size()).as(first.err()).isEqualTo(1_001);
+        }
+    }
+
+    /** A script takes 2 for a command line that did nothing. */
+    @Test
+    void aLineWithoutQueueDoesNotHideWhatWasStored() {
+        var lines = new ArrayList<String>();
+        numbers(1_500).forEach(n -> lines.add(line("ready", "\"payload\":" + n)));
+        lines.add("{\"note\":\"end\"}");
+
+        Typed imported = piped(lines, "import");
+
+        assertThat(imported.code())
+                .as(
+                        "with %d stored: %s",
+                        stored().size(), imported.err().lines().findFirst())
+                .isEqualTo(stored().isEmpty() ? 2 : 1);
+    }
+
+    @Test
+    void aDeadLetterThatIsRefusedIsNotCountedAsStored() {
+        Typed imported = piped(List.of(line("dead", "\"payloadBase64\":\"?\"")), "import");
+
+        assertThat(imported.out()).contains("\"stored\":0,\"known\":0,\"dead\":0,\"refused\":1");
+    }
+}
