@@ -1,0 +1,30 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** A script that follows the table in "Repeating a request". */
+class CutNumberedRequestTest extends BehindProxy {
+    private static final Set<Integer> SAME_NUMBER = Set.of(408, 429, 502, 503, 504, 507);
+
+    private String inNewSession() {
+        return "POST /queues/" + name + "/messages HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+                + "Raftqueue-Session: " + UUID.randomUUID() + "\r\nRaftqueue-Request: 1\r\n"
+                + "Content-Length: 5\r\n\r\nhello";
+    }
+
+    @Test
+    void itStoresOnceThoughItsRepetitionIsCut() throws IOException {
+        String request = inNewSession();
+        loses(request);
+
+        String answer = cuts(request);
+        pass(answer.isEmpty() || SAME_NUMBER.contains(status(answer)) ? request : inNewSession());
+
+        assertThat(stored()).as(answer.lines().findFirst().orElse("")).containsExactly("hello");
+    }
+}
