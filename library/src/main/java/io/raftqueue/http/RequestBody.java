@@ -146,7 +146,8 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             }
         } catch (IOException e) {
             if (exchange.getConnection().isOpen()) {
-                end(() -> outcome.refused(Problem.MALFORMED.answer("the body cannot be read: " + e.getMessage())));
+                // Not 400: that would tell whoever repeats a request that its content is wrong, and no try was applied.
+                end(() -> outcome.refused(Problem.HUNG_UP.answer("the body ended early: " + e.getMessage())));
             } else {
                 end(outcome::broken);
             }

@@ -146,6 +146,20 @@ class RequestBodyTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"Content-Length: 5\r\n\r\nab", "Transfer-Encoding: chunked\r\n\r\n5\r\nab"})
+    void aBodyThatEndsEarlyIsNotCalledMalformed(String rest) throws IOException {
+        try (var client = new RawHttp(server.address())) {
+            client.write(SEND + HEAD + rest);
+            client.socket.shutdownOutput();
+            var answer = client.read();
+            if (answer != null || rest.startsWith("Content-Length")) { // after broken chunks, Undertow hangs up
+                assertThat(answer.status()).isEqualTo(408);
+            }
+        }
+        assertThat(stored()).isEmpty();
+    }
+
     @Test
     void aResetWhileItWaitsSuspendsTheReads() throws IOException {
         synchronized (node) {

@@ -25,6 +25,7 @@ public final class BatchSender {
     private static final int ENOUGH = 32;
 
     private static final Set<Integer> OF_CONTENT = Set.of(400, 413, 422);
+    private static final String KEY_REUSED = "key-reused";
 
     private final ClusterClient client;
     private final String path;
@@ -86,11 +87,11 @@ public final class BatchSender {
         JsonNode stored = answer.json().path("ids");
         if (stored.size() != count) {
             CommandFailure refusal = request.refused(answer);
-            // What a node refuses for its content, no earlier try has stored. Any other refusal says nothing of those.
-            boolean byAllNodes = answer.problem() != null && !answer.wantsHttps();
-            throw OF_CONTENT.contains(answer.status()) && (byAllNodes || !refusal.isInDoubt())
-                    ? refusal.inDoubt(false).ofContent()
-                    : refusal;
+            // Only 422 is the answer to all tries with this number. Any other refusal says nothing of the earlier ones.
+            if (KEY_REUSED.equals(answer.problem())) {
+                throw refusal.inDoubt(false).ofContent();
+            }
+            throw OF_CONTENT.contains(answer.status()) && !refusal.isInDoubt() ? refusal.ofContent() : refusal;
         }
         var ids = new ArrayList<String>();
         for (JsonNode id : stored) {
@@ -131,7 +132,7 @@ public final class BatchSender {
         if (answer.status() != 400 && answer.status() != 422) {
             throw request.refused(answer);
         }
-        return "key-reused".equals(answer.problem());
+        return KEY_REUSED.equals(answer.problem());
     }
 
     private static byte[] withKey(byte[] message, String key) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** A script that follows the table in "Repeating a request". */
 class CutNumberedRequestTest extends BehindProxy {
-    private static final Set<Integer> SAME_NUMBER = Set.of(408, 429, 502, 503, 504, 507);
+    private static final Set<Integer> SAME_NUMBER = Set.of(408, 429, 500, 502, 503, 504, 507);
 
     private String inNewSession() {
         return "POST /queues/" + name + "/messages HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
