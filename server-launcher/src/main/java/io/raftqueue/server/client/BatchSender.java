@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Sends batches of messages to one queue, each batch once, though its connection may break and another node may be asked.
  *
  * <p>A key for each message would do that, but a million of them fill the table of the whole cluster for ten minutes, and a queue
- * may forget keys sooner than the next try comes. So a batch has a number, unless its keys are said to do. Not for several threads.
+ * may forget keys sooner than the next try comes. So each batch has a number. Not for several threads.
  */
 public final class BatchSender {
     /** A node takes up to 16 MiB. */
@@ -40,23 +40,22 @@ public final class BatchSender {
     }
 
     /**
-     * Stores all or none, and returns when they are stored. The same messages right after a failure in doubt are another try of
-     * that batch.
+     * Stores all or none, and returns when they are stored. The same messages right after a failure are another try of that
+     * batch. Only a single message waits for room: there may never be enough for more.
      *
-     * @param messages each as an element of {@code {"messages":[…]}}, at most {@link #MESSAGES} with {@link #BYTES}
-     * @param keyed whether each has a key, and that shall do without a number
-     * @return their ids
+     * @param messages each as an element of {@code {"messages":[…]}}; one to {@link #MESSAGES}, with {@link #BYTES}
+     * @return their ids; none if they are several, and the queue has no room for all of them
      * @throws CommandFailure if they were refused, or no node can take them; it says if they may be stored all the same
      */
-    public List<String> send(List<byte[]> messages, boolean keyed) throws InterruptedException {
-        if (messages.isEmpty()) {
-            return List.of();
-        }
+    public List<String> send(List<byte[]> messages) throws InterruptedException {
         byte[] body = body(messages);
-        ClusterClient.Request request = open != null && open.hasBody(body) ? open : request(body, keyed);
+        ClusterClient.Request request = open != null && open.hasBody(body)
+                ? open
+                : post().body(body).in(session).waitsForRoom(messages.size() == 1);
         open = null;
         try {
-            return ids(request, request.answer(), messages.size());
+            NodeClient.Answer answer = request.answer();
+            return request.hasNoRoom(answer) ? List.of() : ids(request, answer, messages.size());
         } catch (CommandFailure e) {
             if (e.isInDoubt()) {
                 open = request;
@@ -65,22 +64,8 @@ public final class BatchSender {
         }
     }
 
-    /**
-     * As {@link #send(List, boolean)}, but does not wait for room: there may never be enough for so many.
-     *
-     * @return false if there was none, and nothing is stored
-     */
-    boolean sendIfRoom(List<byte[]> messages, boolean keyed) throws InterruptedException {
-        ClusterClient.Request request = request(body(messages), keyed).unlessFull();
-        NodeClient.Answer answer = request.answer();
-        return !request.hasNoRoom(answer)
-                && !ids(request, answer, messages.size()).isEmpty();
-    }
-
-    private ClusterClient.Request request(byte[] body, boolean keyed) {
-        ClusterClient.Request request =
-                client.post(path).header("Content-Type", "application/json").body(body);
-        return keyed ? request.repeatable() : request.in(session);
+    private ClusterClient.Request post() {
+        return client.post(path).header("Content-Type", "application/json");
     }
 
     private static List<String> ids(ClusterClient.Request request, NodeClient.Answer answer, int count) {
@@ -101,7 +86,7 @@ public final class BatchSender {
     }
 
     /**
-     * As {@link #send(List, boolean)}, but stores these messages once, however often programs call this with them and this key:
+     * As {@link #send}, but stores these messages once, however often programs call this with them and this key:
      * within 10 minutes, unless the queue has another window.
      *
      * @param messages without keys
@@ -116,7 +101,7 @@ public final class BatchSender {
         for (int i = 0; i < (few ? messages.size() : 1); i++) {
             marked.set(i, withKey(messages.get(i), few ? key + "-" + i : key));
         }
-        send(marked, false);
+        send(marked);
         return true;
     }
 

@@ -179,15 +179,15 @@ public final class ClusterClient {
             return repeatable();
         }
 
-        /** It ends at once with an answer that {@link #hasNoRoom}. */
-        Request unlessFull() {
-            waitsForRoom = false;
+        /** If not, a numbered request ends at once with an answer that {@link #hasNoRoom}. */
+        Request waitsForRoom(boolean waits) {
+            waitsForRoom = waits;
             return this;
         }
 
-        /** Whether it does not wait for room, there was none, and no try has stored anything. */
+        /** Whether it does not wait for room, there was none, and so no try has stored anything. */
         boolean hasNoRoom(NodeClient.Answer answer) {
-            return !waitsForRoom && !inDoubt && answer.isFull();
+            return !waitsForRoom && answer.isFull();
         }
 
         /** Whether this is what it sends. */

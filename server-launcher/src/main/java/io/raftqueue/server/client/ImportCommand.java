@@ -196,7 +196,7 @@ public final class ImportCommand implements Callable<Integer> {
             known += isNew ? 0 : batch.messages.size();
             return;
         }
-        for (String id : batch.sender.send(batch.messages, false)) { // the queue may keep no keys
+        for (String id : batch.sender.send(batch.messages)) { // the queue may keep no keys
             boolean isNew = Long.parseLong(id) > batch.lastId; // else its key is that of an earlier message
             stored += isNew ? 1 : 0;
             known += isNew ? 0 : 1;

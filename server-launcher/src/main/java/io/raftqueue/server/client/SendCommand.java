@@ -106,7 +106,7 @@ public final class SendCommand implements Callable<Integer> {
         }
         List<String> ids;
         try {
-            ids = batches.send(List.of(Payload.message(body, contentType, fields)), key != null);
+            ids = batches.send(List.of(Payload.message(body, contentType, fields)));
         } catch (CommandFailure e) {
             throw !e.isInDoubt()
                     ? e
@@ -210,9 +210,7 @@ public final class SendCommand implements Callable<Integer> {
     private boolean storeWhole(BatchSender batches, List<byte[]> batch, long lastLine) throws InterruptedException {
         synchronized (batchUnderWay) {
             try {
-                if (batch.size() == 1) {
-                    batches.send(batch, key != null);
-                } else if (!batches.sendIfRoom(batch, key != null)) {
+                if (batches.send(batch).isEmpty()) {
                     return false;
                 }
             } catch (CommandFailure e) {

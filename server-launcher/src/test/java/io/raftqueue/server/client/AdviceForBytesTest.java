@@ -14,7 +14,7 @@ class AdviceForBytesTest extends BehindProxy {
         var sender = new BatchSender(new ClusterClient(List.of(address()), Login.NONE), name);
         byte[] message = "{\"payload\":12345}".getBytes(StandardCharsets.UTF_8);
 
-        assertThatThrownBy(() -> sender.send(List.of(message), false))
+        assertThatThrownBy(() -> sender.send(List.of(message)))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageNotContaining("maxMessages=N");
     }

@@ -95,7 +95,7 @@ class BadAnswersTest {
     void whatMayBeStoredIsInDoubtAndMayPass(int status, int missing) throws IOException {
         var sender = new BatchSender(new ClusterClient(List.of(server(status, "{", missing)), Login.NONE), "doubt");
 
-        assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8)), false))
+        assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8))))
                 .isInstanceOfSatisfying(CommandFailure.class, failure -> {
                     assertThat(failure.isInDoubt()).as("in doubt").isTrue();
                     assertThat(failure.isTemporary()).as("temporary").isTrue();

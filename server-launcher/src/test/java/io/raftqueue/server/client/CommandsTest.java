@@ -198,7 +198,7 @@ class CommandsTest {
             HostPort address = HostPort.parse("127.0.0.1:" + silent.getAddress().getPort(), HostPort.Use.TO_REACH);
             var sender = new BatchSender(new ClusterClient(List.of(address), Login.NONE), "doubt");
 
-            assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8)), false))
+            assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8))))
                     .isInstanceOfSatisfying(
                             CommandFailure.class,
                             failure -> assertThat(failure.isInDoubt()).isTrue());
