@@ -31,7 +31,7 @@ public final class BatchSender {
     private final String path;
     private final RequestNumbers session = new RequestNumbers();
 
-    /** The last batch, if it ended in doubt. */
+    /** The last batch, if it failed. Also "not applied" speaks of one attempt only, and a proxy may have made two. */
     private ClusterClient.@Nullable Request open;
 
     public BatchSender(ClusterClient client, String queue) {
@@ -57,7 +57,7 @@ public final class BatchSender {
             NodeClient.Answer answer = request.answer();
             return request.hasNoRoom(answer) ? List.of() : ids(request, answer, messages.size());
         } catch (CommandFailure e) {
-            if (e.isInDoubt()) {
+            if (e.isInDoubt() || e.isTemporary()) {
                 open = request;
             }
             throw e;

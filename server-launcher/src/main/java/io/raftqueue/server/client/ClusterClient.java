@@ -129,7 +129,7 @@ public final class ClusterClient {
         T read(HttpAnswer answer) throws IOException;
     }
 
-    /** A request that is not sent yet. For one thread. Sent again after a failure in doubt, it keeps its number. */
+    /** A request that is not sent yet. For one thread. Sent again after a failure, it keeps its number, unless that has its answer. */
     public final class Request {
         private final String method;
         private final String path;
@@ -251,10 +251,10 @@ public final class ClusterClient {
         private <T> T send(Reading<T> success, Function<NodeClient.Answer, T> refused) throws InterruptedException {
             long end = System.nanoTime() + patience.toNanos();
             long pause = FIRST_PAUSE_MILLIS;
-            if (!inDoubt) {
-                takeNumber();
-            }
             for (int tries = 1; ; tries++) {
+                if (session != null && number.isEmpty()) {
+                    number = session.next();
+                }
                 boolean last = tries >= servers.size() && System.nanoTime() - end >= 0;
                 HostPort server = server();
                 boolean began = false;
@@ -271,20 +271,18 @@ public final class ClusterClient {
                     NodeClient.Answer refusal = NodeClient.Answer.of(answer);
                     boolean unknown = refusal.leavesOutcomeOpen();
                     inDoubt |= unknown;
-                    boolean numberIsUsed = false;
                     if (session != null && refusal.isFull()) {
                         inDoubt = false; // it is the answer to all tries with this number, also to later ones
                         session.served();
-                        numberIsUsed = true;
+                        number = List.of();
                     }
+                    // A node that is short of disk does not look whether the number has its answer. Another may.
+                    boolean forNow = refusal.isForNow() || (session != null && refusal.status() == 507);
                     if (last
                             || refusal.isSessionOver()
                             || hasNoRoom(refusal)
-                            || !(unknown ? repeatable : refusal.isForNow())) {
+                            || !(unknown ? repeatable : forNow)) {
                         return refused.apply(refusal);
-                    }
-                    if (numberIsUsed) {
-                        takeNumber();
                     }
                 } catch (IOException e) {
                     inDoubt |= !(e instanceof NotSentException);
@@ -305,10 +303,6 @@ public final class ClusterClient {
                     pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
                 }
             }
-        }
-
-        private void takeNumber() {
-            number = session == null ? List.of() : session.next();
         }
 
         private List<String> allHeaders() {
