@@ -78,9 +78,8 @@ public final class NodeClient {
         static Answer of(HttpAnswer answer) throws IOException {
             try (answer) {
                 String body = new String(answer.readAllBytes(), StandardCharsets.UTF_8);
-                // Without a length, a proxy may have ended in good order what broke off behind it.
-                if (answer.header("Content-Length") == null
-                        && (answer.status() == 200 || answer.status() == 201)
+                // A proxy may have ended in good order what broke off behind it, also with the length of what came.
+                if ((answer.status() == 200 || answer.status() == 201)
                         && Payload.isJson(String.valueOf(answer.header("Content-Type")))
                         && isCut(body)) {
                     throw new EOFException("its JSON is not whole");
