@@ -140,12 +140,17 @@ public final class QueueCommands {
             }
             ClusterClient client = server.connect().patient(PATIENCE);
             var session = new RequestNumbers();
+            // What fails again meanwhile is dead again, so without this bound the command might never end.
+            long atStart = id != null
+                    ? 1
+                    : client.get(ClusterClient.queue(queue)).json().path("dead").asLong();
             long all = 0;
             long some;
             do {
+                long max = all == 0 ? AT_ONCE : Math.min(AT_ONCE, atStart - all);
                 try {
                     some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
-                                    + (id == null ? "max=" + AT_ONCE : "id=" + id))
+                                    + (id == null ? "max=" + max : "id=" + id))
                             .in(session)
                             .json()
                             .path("requeued")
@@ -154,7 +159,7 @@ public final class QueueCommands {
                     throw stopped(e, all);
                 }
                 all += some;
-            } while (id == null && some == AT_ONCE);
+            } while (some == AT_ONCE && all < atStart);
             print(server.output(), "messages are ready again", "requeued", all);
             return all == 0 ? CommandFailure.NOTHING : 0;
         }

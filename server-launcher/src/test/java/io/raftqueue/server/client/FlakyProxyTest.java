@@ -290,19 +290,6 @@ class FlakyProxyTest {
     }
 
     @Test
-    void requeueSaysHowFarItCame() {
-        proxy(":requeue", pass -> {
-            pass.call();
-            return new Answer(200, "{\"requeued\":1000}", Optional.empty());
-        });
-
-        Typed requeued = typed("requeue", name + "-deleted");
-
-        assertThat(requeued.code()).isEqualTo(1);
-        assertThat(requeued.err()).startsWith("1000 messages are ready again");
-    }
-
-    @Test
     void requeueOfWhatIsNotThereEndsWithThree() {
         queue.send("a");
         proxy(":requeue", FlakyProxyTest::loses);

@@ -19,9 +19,9 @@ class RequeueOnceTest extends BehindProxy {
         }
     }
 
-    /** With a worker that is always that fast, the command never ends, and never reaches the last message. */
+    /** With a worker that is always that fast, the command would never end. */
     @Test
-    void whatFailsAgainMeanwhileIsNotRequeuedAgain() throws InterruptedException {
+    void noMoreAreRequeuedThanWereDeadAtTheStart() throws InterruptedException {
         queue.sendAll(numbers(1_001));
         rejectReady();
         proxy(with(":requeue"), request -> {
@@ -31,5 +31,15 @@ class RequeueOnceTest extends BehindProxy {
         });
 
         assertThat(typed("requeue", name).lines()).containsExactly("{\"requeued\":1001}");
+    }
+
+    @Test
+    void itSaysHowFarItCame() throws InterruptedException {
+        queue.sendAll(numbers(1_001));
+        rejectReady();
+        proxy(with(":requeue"), BehindProxy::pass, request -> page(404, "gone"));
+        Typed requeued = typed("requeue", name);
+        assertThat(requeued.code()).isEqualTo(1);
+        assertThat(requeued.err()).startsWith("1000 messages are ready again");
     }
 }
