@@ -45,7 +45,7 @@ final class RefusalText {
         return switch (String.valueOf(answer.problem())) {
             case "queue-full" -> // also if there are too many queues or keys, and then its detail says what helps
                 answer.detail().contains(" is full: ")
-                        ? "; \"queue set QUEUE maxMessages=N\" makes room, and so does whoever receives"
+                        ? "; whoever receives makes room, and so does \"queue set\" with more maxMessages or maxBytes"
                         : "";
             case "outcome-unknown" -> "; look before you repeat it";
             default -> "";
