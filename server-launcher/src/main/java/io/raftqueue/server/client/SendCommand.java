@@ -71,6 +71,7 @@ public final class SendCommand implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     private final Object batchUnderWay = new Object();
+    private final AtomicInteger signals = new AtomicInteger();
     private long sent;
     private long throughLine;
     private boolean failed;
@@ -147,7 +148,6 @@ public final class SendCommand implements Callable<Integer> {
         }
         var lines = new Lines(in);
         throughLine = skip;
-        var signals = new AtomicInteger();
         Signals.hear(signal -> {
             if (signals.incrementAndGet() > 1) {
                 complain(
@@ -156,8 +156,7 @@ public final class SendCommand implements Callable<Integer> {
             }
             synchronized (batchUnderWay) { // what is under way is stored first, so the number is right
                 if (!failed) { // else the command ends anyway, and says whether that batch is in doubt
-                    complain("stopped: " + howFar());
-                    Runtime.getRuntime().halt(CommandFailure.RUNTIME);
+                    stop();
                 }
             }
         });
@@ -209,6 +208,9 @@ public final class SendCommand implements Callable<Integer> {
 
     private boolean storeWhole(BatchSender batches, List<byte[]> batch, long lastLine) throws InterruptedException {
         synchronized (batchUnderWay) {
+            if (signals.get() > 0) { // the lock is not fair: the thread of the signal may wait for many batches
+                stop();
+            }
             try {
                 if (batches.send(batch).isEmpty()) {
                     return false;
@@ -221,6 +223,11 @@ public final class SendCommand implements Callable<Integer> {
             throughLine = lastLine;
             return true;
         }
+    }
+
+    private void stop() {
+        complain("stopped: " + howFar());
+        Runtime.getRuntime().halt(CommandFailure.RUNTIME);
     }
 
     private CommandFailure stopped(CommandFailure cause, long lastLine) {
