@@ -81,6 +81,9 @@ public final class SendCommand implements Callable<Integer> {
         if ("".equals(key)) { // lines would have the keys of each other run with this mistake
             throw CommandFailure.usage("--key is empty: write it, or set the variable that it comes from");
         }
+        if (skip < 0) {
+            throw CommandFailure.usage("--skip=" + skip + " is no number of lines: write 0 or more");
+        }
         Map<String, String> fields = fields();
         message = "-".equals(message) ? null : message; // as many programs call stdin
         var batches = new BatchSender(server.connect().patient(Duration.ofSeconds(30)), queue);
@@ -179,9 +182,10 @@ public final class SendCommand implements Callable<Integer> {
                     if (key != null) {
                         own.put("key", Payload.quoted(key + "-" + lines.number()));
                     }
-                    batch.add(Payload.message(line, contentType, own));
+                    byte[] encoded = Payload.message(line, contentType, own);
+                    batch.add(encoded);
                     numbers.add(lines.number());
-                    bytes += line.length;
+                    bytes += encoded.length; // each has all the headers
                 }
             }
             try {

@@ -1,0 +1,21 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** Which lines go into a batch. */
+class SendLinesTest extends BehindProxy {
+    @Test
+    void headersCountForItsSize() {
+        proxy(with(":batch"), request -> page(404, ""));
+        Typed sent = piped(numbers(1_000), "send", name, "--header=h=" + "x".repeat(20_000));
+        assertThat(sent.err()).startsWith("lines 1 to 419 were not sent");
+    }
+
+    @Test
+    void aNegativeSkipIsAWrongCommandLine() {
+        assertThat(piped(numbers(1), "send", name, "--skip=-3").code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(stored()).isEmpty();
+    }
+}
