@@ -1,6 +1,7 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.raftqueue.internal.text.TimeText;
@@ -31,7 +32,9 @@ record ImportedLine(
         byte[] message,
         byte[] same,
         @Nullable String key) {
-    private static final JsonFactory JSON = new JsonFactory();
+    /** It would take zeros for UTF-16 or UTF-32, which a node refuses, and in which it counts no bytes. */
+    private static final JsonFactory JSON =
+            JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
 
     /** The fields that a node takes. What remains of delay and time to live changes from one export to the next. */
     private static final List<String> SAME =
@@ -133,7 +136,7 @@ record ImportedLine(
                 fields.put(name, Arrays.copyOfRange(line, from, end));
             }
             if (parser.nextToken() != null) {
-                throw new IOException("there is more behind it");
+                throw new JsonParseException(parser, "there is more behind it");
             }
         }
         return fields;
