@@ -94,10 +94,10 @@ public final class ImportCommand implements Callable<Integer> {
         progress.end();
         Output out = server.output();
         if (out.isJson()) {
-            out.line("{\"stored\":" + stored + ",\"known\":" + known + ",\"dead\":" + dead + ",\"refused\":" + refused
+            out.done("{\"stored\":" + stored + ",\"known\":" + known + ",\"dead\":" + dead + ",\"refused\":" + refused
                     + "}");
         } else {
-            out.line(stored + " messages stored" + (known == 0 ? "" : ", " + known + " were there already")
+            out.done(stored + " messages stored" + (known == 0 ? "" : ", " + known + " were there already")
                     + (dead == 0 ? "" : ", " + dead + " dead letters among them are in QUEUE" + DEAD)
                     + (refused == 0 ? "" : ", " + refused + " lines were not imported"));
         }
