@@ -21,9 +21,6 @@ public final class BatchSender {
 
     public static final int MESSAGES = 1_000;
 
-    /** Fewer messages do not ask whether they are known: each has a key of its own. */
-    private static final int ENOUGH = 32;
-
     private static final Set<Integer> OF_CONTENT = Set.of(400, 413, 422);
     private static final String KEY_REUSED = "key-reused";
 
@@ -85,56 +82,45 @@ public final class BatchSender {
         return ids;
     }
 
-    /**
-     * As {@link #send}, but stores these messages once, however often programs call this with them and this key:
-     * within 10 minutes, unless the queue has another window.
-     *
-     * @param messages without keys
-     * @return whether they were stored now; false if they surely were before
-     */
-    boolean sendOnce(List<byte[]> messages, String key) throws InterruptedException {
-        boolean few = messages.size() < ENOUGH;
-        if (!few && isKnown(key)) {
+    /** Whether the queue knows one of these keys. Asks by a batch that is never stored: its last message expires too soon. */
+    boolean knowsAny(String... keys) throws InterruptedException {
+        var probe = new ArrayList<byte[]>();
+        for (String key : keys) {
+            probe.add(withKey(ascii("{\"payload\":\"" + UUID.randomUUID() + "\"}"), key));
+        }
+        probe.add(ascii("{\"payload\":0,\"delay\":\"1h\",\"ttl\":\"1s\"}"));
+        ClusterClient.Request request = post().repeatable().body(body(probe));
+        NodeClient.Answer answer = request.answer();
+        if (KEY_REUSED.equals(answer.problem())) {
+            return true;
+        }
+        // Only this refusal comes after a look at the keys. Its type is that of any other wrong request.
+        if ("malformed".equals(answer.problem()) && answer.detail().contains(" would expire ")) {
             return false;
         }
-        var marked = new ArrayList<>(messages);
-        for (int i = 0; i < (few ? messages.size() : 1); i++) {
-            marked.set(i, withKey(messages.get(i), few ? key + "-" + i : key));
-        }
-        send(marked);
-        return true;
+        throw request.refused(answer);
     }
 
-    /** Asks by a batch that is never stored: its second message expires before its delay ends. */
-    private boolean isKnown(String key) throws InterruptedException {
-        String probe = "{\"messages\":[{\"payload\":\"" + UUID.randomUUID() + "\",\"key\":\"" + key
-                + "\"},{\"payload\":0,\"delay\":\"1h\",\"ttl\":\"1s\"}]}";
-        ClusterClient.Request request = client.post(path)
-                .repeatable()
-                .header("Content-Type", "application/json")
-                .body(probe);
-        NodeClient.Answer answer = request.answer();
-        if (answer.status() != 400 && answer.status() != 422) {
-            throw request.refused(answer);
-        }
-        return KEY_REUSED.equals(answer.problem());
-    }
-
-    private static byte[] withKey(byte[] message, String key) {
+    /** @param message without a key */
+    static byte[] withKey(byte[] message, String key) {
         var out = new ByteArrayOutputStream();
         out.write(message, 0, message.length - 1);
-        out.writeBytes((",\"key\":\"" + key + "\"}").getBytes(StandardCharsets.US_ASCII));
+        out.writeBytes(ascii(",\"key\":\"" + key + "\"}"));
         return out.toByteArray();
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     private static byte[] body(List<byte[]> messages) {
         var out = new ByteArrayOutputStream();
-        out.writeBytes("{\"messages\":[".getBytes(StandardCharsets.US_ASCII));
+        out.writeBytes(ascii("{\"messages\":["));
         for (int i = 0; i < messages.size(); i++) {
             out.writeBytes(i == 0 ? new byte[0] : new byte[] {','});
             out.writeBytes(messages.get(i));
         }
-        out.writeBytes("]}".getBytes(StandardCharsets.US_ASCII));
+        out.writeBytes(ascii("]}"));
         return out.toByteArray();
     }
 }

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,6 +45,8 @@ import picocli.CommandLine.Spec;
 public final class ImportCommand implements Callable<Integer> {
     private static final String DEAD = ".dead";
     private static final int MOST_TOLD = 20;
+    /** Fewer messages do not ask whether they are known: each has a key of its own. */
+    private static final int ENOUGH = 32;
     /** Longer than keys are known, which may be too many. */
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(11);
 
@@ -62,17 +64,21 @@ public final class ImportCommand implements Callable<Integer> {
 
     private final Map<String, Batch> batches = new LinkedHashMap<>();
     private final Progress progress = new Progress("messages");
+    /** The thread of a signal reads it. */
+    private final AtomicLong stored = new AtomicLong();
+
     private long held;
-    private long stored;
     private long known;
     private long dead;
     private long refused;
+
+    private record Line(long number, boolean dead) {}
 
     /** What goes to one queue next: all with keys of their own, or none. */
     private static final class Batch {
         final BatchSender sender;
         final List<byte[]> messages = new ArrayList<>();
-        final List<Long> lines = new ArrayList<>();
+        final List<Line> lines = new ArrayList<>();
         /** Of all its keyed messages until now. */
         final Set<String> keys = new HashSet<>();
 
@@ -127,7 +133,6 @@ public final class ImportCommand implements Callable<Integer> {
             throw CommandFailure.usage("line " + number + " names no queue: say where it goes by --to=QUEUE");
         }
         boolean wasDead = given.state().equals("dead");
-        dead += wasDead ? 1 : 0;
         String target = wasDead ? queue + DEAD : queue;
         Batch batch = batches.computeIfAbsent(target, name -> new Batch(new BatchSender(client, name), sha256()));
         // The same key after its window is that of another message. Both would be one if they came again with it now.
@@ -137,7 +142,7 @@ public final class ImportCommand implements Callable<Integer> {
             batch.keyed = line.key() != null;
         }
         batch.messages.add(line.message());
-        batch.lines.add(number);
+        batch.lines.add(new Line(number, wasDead));
         batch.bytes += line.same().length;
         batch.digest.update(line.same());
         held += line.same().length;
@@ -150,84 +155,137 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    /** Waits while the cluster has no room for keys, messages or requests. */
     private void send(Batch batch) throws InterruptedException {
         if (batch.messages.isEmpty()) {
             return;
         }
-        send(batch, "import-" + HexFormat.of().formatHex(digest(batch), 0, 12));
-    }
-
-    /** @param key of these messages alone, and the same when they are imported again */
-    private void send(Batch batch, String key) throws InterruptedException {
-        long began = System.nanoTime();
-        for (boolean told = false; ; told = true) {
-            try {
-                count(batch, key);
-                break;
-            } catch (CommandFailure e) {
-                if (e.isTemporary() && System.nanoTime() - began < PATIENCE_NANOS) {
-                    if (!told) {
-                        complain("waiting: " + CommandFailure.oneLine(e));
-                    }
-                    TimeUnit.SECONDS.sleep(1);
-                    continue;
-                }
-                if (!e.isOfContent()) {
-                    throw CommandFailure.runtime(CommandFailure.oneLine(e) + "; " + stored
-                            + " messages were stored: a repeated import leaves out what was stored within the last 10"
-                            + " minutes, or within the deduplicationWindow of its queue");
-                }
-                refuse(batch, key, e);
-                break;
-            }
+        if (batch.keyed || again) {
+            store(batch, 0, batch.messages.size());
+        } else {
+            storeOnce(batch);
         }
         held -= batch.bytes;
         batch.messages.clear();
         batch.lines.clear();
         batch.bytes = 0;
-        progress.at(stored + known);
     }
 
-    private void count(Batch batch, String key) throws InterruptedException {
-        if (!batch.keyed) {
-            boolean isNew = batch.sender.sendOnce(batch.messages, key);
-            stored += isNew ? batch.messages.size() : 0;
-            known += isNew ? 0 : batch.messages.size();
-            return;
-        }
-        for (String id : batch.sender.send(batch.messages)) { // the queue may keep no keys
-            boolean isNew = Long.parseLong(id) > batch.lastId; // else its key is that of an earlier message
-            stored += isNew ? 1 : 0;
-            known += isNew ? 0 : 1;
-            batch.lastId = Math.max(batch.lastId, Long.parseLong(id));
-        }
-    }
-
-    /** One of them is refused, and so all are: finds it. */
-    private void refuse(Batch batch, String key, CommandFailure cause) throws InterruptedException {
-        if (batch.messages.size() == 1) {
-            refuse(batch.lines.get(0), CommandFailure.oneLine(cause));
-            return;
-        }
-        List<byte[]> messages = List.copyOf(batch.messages);
-        List<Long> lines = List.copyOf(batch.lines);
-        for (int half = 0; half < 2; half++) {
-            int from = half == 0 ? 0 : messages.size() / 2;
-            int end = half == 0 ? messages.size() / 2 : messages.size();
-            var part = new Batch(batch.sender, batch.digest);
-            part.keyed = batch.keyed;
-            part.lastId = batch.lastId;
-            part.messages.addAll(messages.subList(from, end));
-            part.lines.addAll(lines.subList(from, end));
-            send(part, key + (half == 0 ? "a" : "b")); // its messages may be the same as those of another part
-        }
-    }
-
-    private byte[] digest(Batch batch) {
+    /**
+     * Leaves out what an earlier run has stored. A key for each message would fill the table of the whole cluster, so a large
+     * batch has one key, on its first message. Only in parts, which may be others in the next run, does each have its own.
+     */
+    private void storeOnce(Batch batch) throws InterruptedException {
         byte[] digest = batch.digest.digest();
         batch.digest.update(digest); // so that two equal batches of one input differ
-        return again ? UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII) : digest;
+        String key = "import-" + HexFormat.of().formatHex(digest, 0, 12);
+        int size = batch.messages.size();
+        boolean asWhole = size >= ENOUGH && !knowsAny(batch, key, key + "-0");
+        if (asWhole) {
+            var marked = new ArrayList<>(batch.messages);
+            marked.set(0, BatchSender.withKey(marked.get(0), key));
+            if (storeWhole(batch, 0, marked)) {
+                return;
+            }
+        } else if (size >= ENOUGH && knowsAny(batch, key)) {
+            batch.lines.forEach(line -> count(line, false));
+            return;
+        }
+        for (int i = 0; i < size; i++) {
+            batch.messages.set(i, BatchSender.withKey(batch.messages.get(i), key + "-" + i));
+        }
+        if (asWhole) {
+            storeHalves(batch, 0, size);
+        } else {
+            store(batch, 0, size);
+        }
+    }
+
+    private boolean knowsAny(Batch batch, String... keys) throws InterruptedException {
+        try {
+            return patiently(() -> batch.sender.knowsAny(keys));
+        } catch (CommandFailure e) {
+            throw stopped(CommandFailure.oneLine(e));
+        }
+    }
+
+    /** In halves, if the queue has no room for all of them, or one is refused. */
+    private void store(Batch batch, int from, int end) throws InterruptedException {
+        if (!storeWhole(batch, from, batch.messages.subList(from, end))) {
+            storeHalves(batch, from, end);
+        }
+    }
+
+    private void storeHalves(Batch batch, int from, int end) throws InterruptedException {
+        store(batch, from, (from + end) / 2);
+        store(batch, (from + end) / 2, end);
+    }
+
+    /** Returns false if they are several, and none is stored. */
+    private boolean storeWhole(Batch batch, int from, List<byte[]> messages) throws InterruptedException {
+        List<Line> lines = batch.lines.subList(from, from + messages.size());
+        List<String> ids;
+        try {
+            ids = patiently(() -> batch.sender.send(messages));
+        } catch (CommandFailure e) {
+            String why = CommandFailure.oneLine(e);
+            long first = lines.get(0).number();
+            if (!e.isOfContent()) {
+                long last = lines.get(lines.size() - 1).number();
+                String doubt = lines.size() + " messages of lines " + first + " to " + last + " may be stored or not: ";
+                throw stopped(e.isInDoubt() ? doubt + why : why);
+            }
+            if (lines.size() == 1) {
+                refuse(first, why);
+            }
+            return lines.size() == 1;
+        }
+        for (int i = 0; i < ids.size(); i++) {
+            long id = Long.parseLong(ids.get(i));
+            count(lines.get(i), !batch.keyed || id > batch.lastId); // else its key is that of an earlier message
+            batch.lastId = batch.keyed ? Math.max(batch.lastId, id) : batch.lastId;
+        }
+        return !ids.isEmpty();
+    }
+
+    private interface Attempt<T> {
+        T make() throws InterruptedException;
+    }
+
+    /** Waits while the cluster has no room for keys, messages or requests. */
+    private <T> T patiently(Attempt<T> attempt) throws InterruptedException {
+        long began = System.nanoTime();
+        for (boolean told = false; ; told = true) {
+            try {
+                return attempt.make();
+            } catch (CommandFailure e) {
+                if (!e.isTemporary() || System.nanoTime() - began >= PATIENCE_NANOS) {
+                    throw e;
+                }
+                if (!told) {
+                    complain("waiting: " + CommandFailure.oneLine(e));
+                }
+                TimeUnit.SECONDS.sleep(1);
+            }
+        }
+    }
+
+    private void count(Line line, boolean isNew) {
+        known += isNew ? 0 : 1;
+        dead += line.dead() ? 1 : 0;
+        progress.at(stored.addAndGet(isNew ? 1 : 0) + known);
+    }
+
+    private CommandFailure stopped(String why) {
+        progress.end();
+        return CommandFailure.runtime(why + "; " + howFar());
+    }
+
+    private String howFar() {
+        return stored + " messages are known to be stored: "
+                + (again
+                        ? "a repeated import stores them again"
+                        : "an import of the same input leaves them out within 10 minutes of the start of this one, or"
+                                + " within the deduplicationWindow of their queue");
     }
 
     private static MessageDigest sha256() {

@@ -238,18 +238,21 @@ class FlakyProxyTest {
     }
 
     /** An import tries again when the patience of its client is over. */
-    @Test
-    void aBatchInDoubtKeepsItsNumber() throws InterruptedException {
-        queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
-        proxy(":batch", Callable::call, FlakyProxyTest::loses);
+    @ParameterizedTest
+    @ValueSource(strings = {"no", "{\"type\":\"urn:raftqueue:not-applied:storage-full\"}"})
+    void aBatchThatFailedKeepsItsNumber(String refusal) throws InterruptedException {
+        proxy(":batch", pass -> {
+            pass.call();
+            return new Answer(507, refusal, Optional.empty());
+        });
         var sender = new BatchSender(new ClusterClient(List.of(address), Login.NONE), name);
         List<byte[]> batch = Collections.nCopies(40, "{\"payload\":1}".getBytes(UTF_8));
-        assertThatThrownBy(() -> sender.sendOnce(batch, "k")).isInstanceOf(CommandFailure.class);
+        assertThatThrownBy(() -> sender.send(batch)).isInstanceOf(CommandFailure.class);
 
-        sender.sendOnce(batch, "k");
+        sender.send(batch);
         assertThat(stored(name)).hasSize(40);
 
-        sender.sendOnce(batch, "k");
+        sender.send(batch);
         assertThat(stored(name)).as("after an answer, the same is a new batch").hasSize(80);
     }
 

@@ -31,7 +31,7 @@ class RepeatedImportTest extends BehindProxy {
     void afterItsBatchWasHalved() {
         proxy(with("1000079"), request -> page(413, "too large"), request -> page(404, "ends the first run"));
         piped(numbers(80), "import", "--to=" + name);
-        assertThat(stored().size()).isLessThan(80);
+        assertThat(stored().size()).isEqualTo(40);
 
         Typed repeated = piped(numbers(80), "import", "--to=" + name);
 
