@@ -53,7 +53,9 @@ public final class ImportCommand implements Callable<Integer> {
     @Option(names = "--to", paramLabel = "QUEUE", description = "Send all to this queue. Needed for plain JSON.")
     private @Nullable String to;
 
-    @Option(names = "--again", description = "Store the messages also if the same input was just imported.")
+    @Option(
+            names = "--again",
+            description = "Store the messages also if the same input was just imported. They lose their keys.")
     private boolean again;
 
     @Mixin
@@ -96,6 +98,10 @@ public final class ImportCommand implements Callable<Integer> {
     @Override
     public @Nullable Integer call() throws InterruptedException, IOException {
         ClusterClient client = server.connect().patient(Duration.ofSeconds(30));
+        Signals.hear(signal -> {
+            complain("stopped, and up to 1,000 messages that were under way may be stored or not; " + howFar());
+            Runtime.getRuntime().halt(Signals.exitCode(signal));
+        });
         read(System.in, client);
         progress.end();
         Output out = server.output();
@@ -129,14 +135,20 @@ public final class ImportCommand implements Callable<Integer> {
 
     private void add(ImportedLine given, long number, ClusterClient client) throws IOException, InterruptedException {
         String queue = to != null ? to : given.queue();
-        if (queue == null) {
-            throw CommandFailure.usage("line " + number + " names no queue: say where it goes by --to=QUEUE");
+        if (queue == null || (to == null && queue.isEmpty())) {
+            String why = "names no queue: say where it goes by --to=QUEUE";
+            if (batches.isEmpty()) { // a script takes this exit code for a command that did nothing
+                throw CommandFailure.usage("line " + number + " " + why);
+            }
+            refuse(number, "it " + why);
+            return;
         }
         boolean wasDead = given.state().equals("dead");
         String target = wasDead ? queue + DEAD : queue;
         Batch batch = batches.computeIfAbsent(target, name -> new Batch(new BatchSender(client, name), sha256()));
         // The same key after its window is that of another message. Both would be one if they came again with it now.
-        ImportedLine line = given.key() == null || batch.keys.add(given.key()) ? given : given.withoutKey();
+        // And with --again, the queue would leave out a message whose key it knows.
+        ImportedLine line = given.key() == null || (!again && batch.keys.add(given.key())) ? given : given.withoutKey();
         if (batch.keyed != (line.key() != null)) {
             send(batch);
             batch.keyed = line.key() != null;

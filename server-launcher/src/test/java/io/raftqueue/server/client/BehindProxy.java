@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 
 /** A node, and a proxy before it that works on the bytes of requests and answers. */
-@Timeout(20)
+@Timeout(60)
 abstract class BehindProxy {
     private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
 

@@ -25,17 +25,13 @@ class ImportSaysTest extends BehindProxy {
         assertThat(imported.err()).contains("may be stored");
     }
 
-    /** Its keys are random, so no later run finds them. */
+    /** It leaves no keys that a later run could find. */
     @Test
     void withAgainItPromisesNoSafeRepetition() {
         proxy(with("1001000"), request -> page(404, "ends the first run"));
 
         Typed first = piped(numbers(1_001), "import", "--to=" + name, "--again");
-        piped(numbers(1_001), "import", "--to=" + name, "--again");
-
-        if (first.err().contains("a repeated import leaves out what was stored")) {
-            assertThat(stored().size()).as(first.err()).isEqualTo(1_001);
-        }
+        assertThat(first.err()).contains("1000 messages are known to be stored: a repeated import stores them again");
     }
 
     /** A script takes 2 for a command line that did nothing. */

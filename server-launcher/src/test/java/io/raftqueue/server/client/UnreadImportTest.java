@@ -8,17 +8,39 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** As in {@code set -o pipefail; queue import 2>&1 | head -1}. */
+/** An import in a process of its own. */
+@Tag("slow")
 class UnreadImportTest extends BehindProxy {
-    @Test
-    void anImportThatLeftOutALineEndsWithOneThoughNobodyReads() throws IOException, InterruptedException {
+    private Process started() throws IOException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         var line = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp"));
         line.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName()));
         line.addAll(List.of("import", "--to=" + name, "--server=" + address()));
-        Process command = new ProcessBuilder(line).start();
+        return new ProcessBuilder(line).start();
+    }
+
+    @Test
+    void anImportThatIsStoppedSaysHowFarItCame() throws IOException, InterruptedException {
+        Process command = started();
+        proxy(with("1001000"), request -> {
+            command.toHandle().destroy();
+            return page(502, "ended with " + command.waitFor());
+        });
+        try (var stdin = command.getOutputStream()) {
+            stdin.write(String.join("\n", numbers(1_001)).getBytes(StandardCharsets.UTF_8));
+        }
+        assertThat(new String(command.getErrorStream().readAllBytes(), StandardCharsets.UTF_8))
+                .contains("may be stored or not", "1000 messages are known to be stored");
+        assertThat(command.waitFor()).isEqualTo(143);
+    }
+
+    /** As in {@code set -o pipefail; queue import 2>&1 | head -1}. */
+    @Test
+    void anImportThatLeftOutALineEndsWithOneThoughNobodyReads() throws IOException, InterruptedException {
+        Process command = started();
         command.getInputStream().close();
         try (var stdin = command.getOutputStream()) {
             stdin.write("no JSON\n1\n".getBytes(StandardCharsets.UTF_8));
