@@ -33,8 +33,9 @@ import picocli.CommandLine.Spec;
         customSynopsis = "queue import [--to=QUEUE] [OPTIONS] < lines.json",
         description =
                 "Send the messages that \"queue export\" printed to their queues, in order; or each line of JSON as a"
-                        + " message to the queue of --to. An import that was interrupted can be repeated within 10 minutes: what is"
-                        + " stored is not stored again.",
+                        + " message to the queue of --to. An import that was interrupted can be repeated with the very same input,"
+                        + " from half a minute after its end until 10 minutes after its start: what is stored is not stored"
+                        + " again.",
         footer = {
             "",
             "Messages that a worker had come as ready ones. Dead letters of a queue go to a queue of their own, QUEUE.dead:",
