@@ -278,10 +278,7 @@ public final class ClusterClient {
                     }
                     // A node that is short of disk does not look whether the number has its answer. Another may.
                     boolean forNow = refusal.isForNow() || (session != null && refusal.status() == 507);
-                    if (last
-                            || refusal.isSessionOver()
-                            || hasNoRoom(refusal)
-                            || !(unknown ? repeatable : forNow)) {
+                    if (last || refusal.isSessionOver() || hasNoRoom(refusal) || !(unknown ? repeatable : forNow)) {
                         return refused.apply(refusal);
                     }
                 } catch (IOException e) {

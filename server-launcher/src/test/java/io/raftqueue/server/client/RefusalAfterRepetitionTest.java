@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 /** A proxy repeats a request at a node that is short of disk. The manual says that the same number is to be repeated then. */
 class RefusalAfterRepetitionTest extends BehindProxy {
     private static String storageFull(String request) {
-        return page(507, "{\"type\":\"urn:raftqueue:not-applied:storage-full\",\"detail\":\"the disk is nearly full\"}");
+        return page(
+                507, "{\"type\":\"urn:raftqueue:not-applied:storage-full\",\"detail\":\"the disk is nearly full\"}");
     }
 
     private static String repeats(String request) throws IOException {
