@@ -165,10 +165,12 @@ final class Calendar {
 
     /**
      * A stall looks like a clock that was set: by a message that waited through it, and in the tick in which it begins. So
-     * the older value stands until two ticks without a stall agree.
+     * the older value stands until two ticks without a stall agree. A leader has the time from no message: for it any two
+     * ticks do, else a slow disk would hide from it that its clock was set.
      */
     private long believed(long wallAhead) {
-        boolean steady = stalledUntil == null && Math.abs(wallAhead - seenAhead) <= SET_MILLIS;
+        boolean fresh = stalledUntil == null || core.consensus.role() == RaftRole.LEADER;
+        boolean steady = fresh && Math.abs(wallAhead - seenAhead) <= SET_MILLIS;
         seenAhead = wallAhead;
         return steady || latest == null ? wallAhead : latest.wallAhead();
     }
