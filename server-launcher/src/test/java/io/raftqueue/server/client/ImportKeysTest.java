@@ -1,0 +1,25 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** An import is faster than the workers of a queue with a limit. The table of keys belongs to the whole cluster. */
+class ImportKeysTest extends BehindProxy {
+    @Test
+    void aQueueThatIsFullForAMomentCostsNoKeyForEachMessage() {
+        queue.configure(settings -> settings.maxMessages(1_500));
+        proxy(with("1001999"), request -> {
+            String full = pass(request);
+            queue.purge();
+            return full;
+        });
+
+        Typed imported = piped(numbers(2_000), "import", "--to=" + name);
+
+        assertThat(stored().size()).as(imported.toString()).isEqualTo(1_000);
+        assertThat(queue.browse(1_000).stream().filter(m -> m.key() != null).count())
+                .as("messages with a key")
+                .isEqualTo(1);
+    }
+}
