@@ -3,6 +3,7 @@ package io.raftqueue.server.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -59,6 +60,17 @@ public final class BatchSender {
             }
             throw e;
         }
+    }
+
+    /** As {@link #send(List)}, but several messages wait so long for room. */
+    List<String> send(List<byte[]> messages, Duration forRoom) throws InterruptedException {
+        long end = System.nanoTime() + forRoom.toNanos();
+        List<String> ids = send(messages);
+        while (ids.isEmpty() && System.nanoTime() - end < 0) {
+            Thread.sleep(100);
+            ids = send(messages);
+        }
+        return ids;
     }
 
     private ClusterClient.Request post() {

@@ -50,6 +50,8 @@ public final class ImportCommand implements Callable<Integer> {
     private static final int ENOUGH = 32;
     /** Longer than keys are known, which may be too many. */
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(11);
+    /** For room, before a batch goes in halves. Those take a key for each message: so at most 500 a second. */
+    private static final Duration BEFORE_HALVES = Duration.ofSeconds(2);
 
     @Option(names = "--to", paramLabel = "QUEUE", description = "Send all to this queue. Needed for plain JSON.")
     private @Nullable String to;
@@ -196,7 +198,7 @@ public final class ImportCommand implements Callable<Integer> {
         if (asWhole) {
             var marked = new ArrayList<>(batch.messages);
             marked.set(0, BatchSender.withKey(marked.get(0), key));
-            if (storeWhole(batch, 0, marked)) {
+            if (storeWhole(batch, 0, marked, BEFORE_HALVES)) {
                 return;
             }
         } else if (size >= ENOUGH && knowsAny(batch, key)) {
@@ -223,7 +225,7 @@ public final class ImportCommand implements Callable<Integer> {
 
     /** In halves, if the queue has no room for all of them, or one is refused. */
     private void store(Batch batch, int from, int end) throws InterruptedException {
-        if (!storeWhole(batch, from, batch.messages.subList(from, end))) {
+        if (!storeWhole(batch, from, batch.messages.subList(from, end), Duration.ZERO)) {
             storeHalves(batch, from, end);
         }
     }
@@ -234,11 +236,12 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     /** Returns false if they are several, and none is stored. */
-    private boolean storeWhole(Batch batch, int from, List<byte[]> messages) throws InterruptedException {
+    private boolean storeWhole(Batch batch, int from, List<byte[]> messages, Duration forRoom)
+            throws InterruptedException {
         List<Line> lines = batch.lines.subList(from, from + messages.size());
         List<String> ids;
         try {
-            ids = patiently(() -> batch.sender.send(messages));
+            ids = patiently(() -> batch.sender.send(messages, forRoom));
         } catch (CommandFailure e) {
             String why = CommandFailure.oneLine(e);
             long first = lines.get(0).number();
