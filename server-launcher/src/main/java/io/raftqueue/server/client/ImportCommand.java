@@ -1,6 +1,7 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.raftqueue.internal.text.Name;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -148,6 +149,10 @@ public final class ImportCommand implements Callable<Integer> {
         }
         boolean wasDead = given.state().equals("dead");
         String target = wasDead ? queue + DEAD : queue;
+        if (!target.equals(to) && !Name.isValid(target)) { // the lines of other queues can go on
+            refuse(number, "no queue can have the name " + Payload.quoted(target));
+            return;
+        }
         Batch batch = batches.computeIfAbsent(target, name -> new Batch(new BatchSender(client, name), sha256()));
         // The same key after its window is that of another message. Both would be one if they came again with it now.
         // And with --again, the queue would leave out a message whose key it knows.
