@@ -127,7 +127,7 @@ public final class ImportCommand implements Callable<Integer> {
                 continue;
             }
             try {
-                add(ImportedLine.parse(line), lines.number(), client);
+                add(ImportedLine.parse(Payload.withoutMark(line)), lines.number(), client); // of joined files
             } catch (JsonProcessingException e) {
                 refuse(lines.number(), "it is no JSON: " + e.getOriginalMessage());
             }
