@@ -199,7 +199,8 @@ public final class ImportCommand implements Callable<Integer> {
         batch.digest.update(digest); // so that two equal batches of one input differ
         String key = "import-" + HexFormat.of().formatHex(digest, 0, 12);
         int size = batch.messages.size();
-        boolean asWhole = size >= ENOUGH && !knowsAny(batch, key, key + "-0");
+        // An earlier run that stored parts may have had its first lines refused.
+        boolean asWhole = size >= ENOUGH && !knowsAny(batch, key, key + "-0", key + "-1", key + "-" + (size - 1));
         if (asWhole) {
             var marked = new ArrayList<>(batch.messages);
             marked.set(0, BatchSender.withKey(marked.get(0), key));
