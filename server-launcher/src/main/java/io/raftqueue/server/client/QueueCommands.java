@@ -140,17 +140,20 @@ public final class QueueCommands {
             }
             ClusterClient client = server.connect().patient(PATIENCE);
             var session = new RequestNumbers();
-            // What fails again meanwhile is dead again, so without this bound the command might never end.
+            // What fails again meanwhile is dead again, and comes first: without a bound the command might never end.
             long atStart = id != null
                     ? 1
                     : client.get(ClusterClient.queue(queue)).json().path("dead").asLong();
             long all = 0;
             long some;
             do {
-                long max = all == 0 ? AT_ONCE : Math.min(AT_ONCE, atStart - all);
+                if (all > 2 * atStart + AT_ONCE) {
+                    throw CommandFailure.runtime(all + " messages were requeued, but they fail again as fast, and newer"
+                            + " ones may still be dead: \"queue set " + queue + " paused=true\" first, then repeat it");
+                }
                 try {
                     some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
-                                    + (id == null ? "max=" + max : "id=" + id))
+                                    + (id == null ? "max=" + AT_ONCE : "id=" + id))
                             .in(session)
                             .json()
                             .path("requeued")
@@ -159,7 +162,7 @@ public final class QueueCommands {
                     throw stopped(e, all);
                 }
                 all += some;
-            } while (some == AT_ONCE && all < atStart);
+            } while (some == AT_ONCE);
             print(server.output(), "messages are ready again", "requeued", all);
             return all == 0 ? CommandFailure.NOTHING : 0;
         }

@@ -1,0 +1,71 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.Settlement;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A worker is at work while more than 1,000 dead letters are requeued. */
+class RequeueTest extends BehindProxy {
+    private void rejectReady() throws InterruptedException {
+        while (queue.size() > 0) {
+            reject(500);
+        }
+    }
+
+    private void reject(int count) throws InterruptedException {
+        List<String> receipts = queue.lease(count, Duration.ZERO).all().stream()
+                .map(Delivery::receipt)
+                .toList();
+        queue.settleAsync(receipts, Settlement.reject(null)).join();
+    }
+
+    /** After an outage, a few of many dead letters are bad indeed. */
+    @Test
+    void eachThatWasDeadAtTheStartIsRequeued() throws InterruptedException {
+        queue.sendAll(numbers(1_100));
+        rejectReady();
+        proxy(with(":requeue"), request -> {
+            String answer = pass(request);
+            reject(10);
+            return answer;
+        });
+
+        Typed requeued = typed("requeue", name);
+
+        assertThat(stored().contains("1001099"))
+                .as("the newest is ready after %s", requeued)
+                .isTrue();
+    }
+
+    /** With a worker that is always that fast, the command would never end. */
+    @Test
+    void itEndsAndSaysSoIfAllFailAgainAtOnce() throws InterruptedException {
+        queue.sendAll(numbers(1_001));
+        rejectReady();
+        Trouble allFail = request -> {
+            String answer = pass(request);
+            rejectReady();
+            return answer;
+        };
+        proxy(with(":requeue"), allFail, allFail, allFail, allFail);
+
+        Typed requeued = typed("requeue", name);
+
+        assertThat(requeued.code()).isEqualTo(1);
+        assertThat(requeued.err()).startsWith("4000 messages were requeued, but they fail again as fast");
+    }
+
+    @Test
+    void itSaysHowFarItCame() throws InterruptedException {
+        queue.sendAll(numbers(1_001));
+        rejectReady();
+        proxy(with(":requeue"), BehindProxy::pass, request -> page(404, "gone"));
+        Typed requeued = typed("requeue", name);
+        assertThat(requeued.code()).isEqualTo(1);
+        assertThat(requeued.err()).startsWith("1000 messages are ready again");
+    }
+}
