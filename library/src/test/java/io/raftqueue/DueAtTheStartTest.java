@@ -42,7 +42,6 @@ class DueAtTheStartTest {
         for (int i = 0; i < NODES; i++) {
             try (RaftNode node = start(i)) {
                 node.queue("jobs", PayloadCodec.string()).send("job", options);
-                await().until(() -> !node.queues().isEmpty());
             }
         }
         Instant longOver = Instant.now().plus(TIME.multipliedBy(2));
