@@ -211,6 +211,10 @@ final class Calendar {
 
     /** Notes the last time for good. The raft thread has ended. */
     void close() {
+        if (latest == null) { // a first run may end before its next tick, and no time would pass after it
+            noting = true; // below, not in the background
+            tick(core.now());
+        }
         if (latest != null) {
             core.log.noteClockForGood(latest);
         }

@@ -228,9 +228,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
-        if (calendar.latest() == null) { // a first run may end before the next tick, and no time would pass after it
-            calendar.tick(time);
-        }
         world.events().batchEnded(time);
     }
 

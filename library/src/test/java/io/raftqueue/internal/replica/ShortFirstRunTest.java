@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** A program may start a node, send with a delay and end, all between two ticks. Without a note, no time would pass then. */
 class ShortFirstRunTest {
     @Test
-    void theClocksAreKnownAsSoonAsANodeServes() {
+    void theClocksAreNotedAtItsEnd() {
         var node = new LoneCore();
         ReplicaCore core = node.start(new Begin.Standalone());
         for (int i = 0; i < 100 && !core.ready(); i++) {
@@ -19,6 +19,7 @@ class ShortFirstRunTest {
         }
 
         assertThat(core.ready()).isTrue();
+        core.calendar.close();
         assertThat(core.calendar.latest()).isNotNull().matches(ClockNote::shared);
     }
 }
