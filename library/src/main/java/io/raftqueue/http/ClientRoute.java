@@ -3,6 +3,7 @@ package io.raftqueue.http;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.spi.NodeInternals;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -25,7 +26,8 @@ record ClientRoute(RaftNode node, Guard guard) {
     }
 
     private CompletableFuture<Answer> answer(Call call) {
-        if (!(node instanceof ClientService.Host host)) {
+        ClientService service = NodeInternals.of(node).clientService();
+        if (service == null) {
             throw Problem.NOT_FOUND.refuse("this node serves no clients of the library");
         }
         ClientRequest request = ClientRequest.decode(call.takeBody());
@@ -35,10 +37,10 @@ record ClientRoute(RaftNode node, Guard guard) {
         }
         call.within(waits ? LONGEST_WAIT : USUAL);
         // While nothing is applied: an answer must not be refused later.
-        call.answerMemory().expect(COPIES * host.clientService().likelyBytes(request));
+        call.answerMemory().expect(COPIES * service.likelyBytes(request));
         List<String> ofOperators = ClientService.ofOperators(request);
-        CompletableFuture<byte[]> answer = host.clientService()
-                .answer(request, (role, queue) -> call.visitor().may(role, queue));
+        CompletableFuture<byte[]> answer =
+                service.answer(request, (role, queue) -> call.visitor().may(role, queue));
         if (waits) {
             Runnable end = () -> answer.cancel(false);
             call.whenHungUp(true, end);

@@ -3,6 +3,7 @@ package io.raftqueue.http;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.access.CurrentAccess;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.net.InetSocketAddress;
@@ -150,7 +151,7 @@ public final class HttpAdapterBuilder {
         HostPort listen = HostPort.parse(
                 "address", address == null ? "localhost:3000" : address, HostPort.Use.TO_LISTEN_ANYWHERE);
         InetSocketAddress socketAddress = resolve(listen);
-        NodeTls members = nodesTls();
+        NodeTls members = NodeInternals.of(node).tls();
         boolean encrypted = ownTls == null ? members != null : tls != null;
         boolean prefers = ownTls == null ? members != null && members.prefers() : tls != null && tls.prefers();
         if (!socketAddress.getAddress().isLoopbackAddress()
@@ -184,9 +185,5 @@ public final class HttpAdapterBuilder {
                 tuning.apply(limits),
                 names == null ? Set.of() : names,
                 new Guard(clients, ownTls == null ? members : own, own != null)));
-    }
-
-    private @Nullable NodeTls nodesTls() {
-        return node instanceof NodeTls.Owner owner ? owner.tls() : null;
     }
 }

@@ -1,7 +1,8 @@
 package io.raftqueue.http;
 
+import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.spi.NodeInternals;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -21,7 +22,7 @@ final class NumberedRequest {
     private NumberedRequest() {}
 
     /** The queue itself, or a handle for this numbered request. Throws a refusal if the headers are malformed. */
-    static <T> RaftQueue<T> of(Call call, RaftQueue<T> queue) {
+    static <T> RaftQueue<T> of(Call call, RaftNode node, RaftQueue<T> queue) {
         String session = call.header(SESSION);
         String request = call.header(REQUEST);
         if (session == null && request == null) {
@@ -33,12 +34,12 @@ final class NumberedRequest {
         } else if (request == null || !NUMBER.matcher(request).matches()) {
             throw Problem.MALFORMED.refuse("header " + REQUEST
                     + " is the number of the request in its session: 1, and one more for each that follows");
-        } else if (!(queue instanceof ClientService.Numberable<?>)) {
+        }
+        RaftQueue<T> numbered = NodeInternals.of(node).numbered(queue, number(session), Long.parseLong(request));
+        if (numbered == null) {
             throw Problem.MALFORMED.refuse("this node takes no numbered requests: leave " + SESSION + " out");
         }
-        @SuppressWarnings("unchecked") // it gives queues of its own type
-        var numberable = (ClientService.Numberable<T>) queue;
-        return numberable.numbered(number(session), Long.parseLong(request));
+        return numbered;
     }
 
     /** Then the state's answer is all that counts: the queue may have changed since the request came first. */

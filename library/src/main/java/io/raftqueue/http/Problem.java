@@ -13,7 +13,7 @@ import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.callbacks.RefusedRequest;
+import io.raftqueue.internal.spi.RefusedRequest;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;

@@ -11,7 +11,7 @@ import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.callbacks.QuickCallbacks;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
@@ -72,7 +72,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
 
     RaftQueue<EncodedMessage> queue(Call call, Duration timeout) {
         return NumberedRequest.of(
-                call, node.queue(name(call), PayloadCodec.raw()).withTimeout(timeout));
+                call, node, node.queue(name(call), PayloadCodec.raw()).withTimeout(timeout));
     }
 
     static Problem.Refusal unknown(String queue) {
@@ -89,7 +89,8 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         }
         String contentType = MessageJson.contentType(given, call.body());
         ReadAs readAs = ReadAs.payload(contentType, call.body());
-        return QuickCallbacks.of(queue(call, timeout))
+        return NodeInternals.of(node)
+                .withInlineCallbacks(queue(call, timeout))
                 .sendAsync(SendJson.message(call.body(), contentType), options)
                 .thenApply(id ->
                         readAs.on(Answer.json(201, "{\"id\":\"" + id + "\"}").with("Message-Id", Long.toString(id))));

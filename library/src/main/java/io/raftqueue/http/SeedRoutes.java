@@ -53,7 +53,7 @@ final class SeedRoutes {
         } catch (IOException e) {
             throw Problem.MALFORMED.refuse("the body is no comment: " + Json.complaint(e));
         }
-        return NumberedRequest.of(call, queue.withTimeout(timeout))
+        return NumberedRequest.of(call, node, queue.withTimeout(timeout))
                 .sendAsync(SendJson.message(comment.toJson(), Answer.JSON))
                 .thenApply(id ->
                         ReadAs.comment(comment.dropped()).on(Answer.empty(201).with("Message-Id", Long.toString(id))));

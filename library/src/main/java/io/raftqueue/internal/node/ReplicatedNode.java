@@ -28,6 +28,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientService;
 import io.raftqueue.internal.replica.Replica;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.tls.NodeTls;
@@ -54,7 +55,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The API's node over a {@link Replica}: queue handles, their callers, listeners, and threads for users' futures. */
-public final class ReplicatedNode implements RaftNode, NodeTls.Owner, ClientService.Host {
+public final class ReplicatedNode implements RaftNode, NodeInternals {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final int MEMORY_SHARE_FOR_TAKEN = 4;
@@ -169,6 +170,16 @@ public final class ReplicatedNode implements RaftNode, NodeTls.Owner, ClientServ
     @Override
     public @Nullable NodeTls tls() {
         return replica.tls();
+    }
+
+    @Override
+    public <T> RaftQueue<T> withInlineCallbacks(RaftQueue<T> queue) {
+        return ((ReplicatedQueue<T>) queue).withQuickCallbacks();
+    }
+
+    @Override
+    public <T> RaftQueue<T> numbered(RaftQueue<T> queue, long session, long request) {
+        return ((ReplicatedQueue<T>) queue).numbered(session, request);
     }
 
     @Override

@@ -21,8 +21,6 @@ import io.raftqueue.TakenMessages;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.internal.callbacks.QuickCallbacks;
-import io.raftqueue.internal.callbacks.RefusedRequest;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
@@ -31,8 +29,8 @@ import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.remote.ClientService;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.spi.RefusedRequest;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.Collection;
@@ -62,7 +60,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <T> the payload type
  */
-final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, ClientService.Numberable<T> {
+final class ReplicatedQueue<T> implements RaftQueue<T> {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedQueue.class);
     private static final long FOREVER = Long.MAX_VALUE;
 
@@ -590,14 +588,12 @@ final class ReplicatedQueue<T> implements RaftQueue<T>, QuickCallbacks<T>, Clien
         return new ReplicatedQueue<>(node, name, payloads, deadline, handle, answers, numbering);
     }
 
-    @Override
-    public RaftQueue<T> withQuickCallbacks() {
+    RaftQueue<T> withQuickCallbacks() {
         return new ReplicatedQueue<>(
                 node, name, payloads, Duration.ofNanos(timeoutNanos), handle, Runnable::run, numbering);
     }
 
-    @Override
-    public RaftQueue<T> numbered(long session, long request) {
+    RaftQueue<T> numbered(long session, long request) {
         var places = new AtomicInteger();
         return new ReplicatedQueue<>(node, name, payloads, Duration.ofNanos(timeoutNanos), handle, answers, () -> {
             int place = places.getAndIncrement();

@@ -5,7 +5,6 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
-import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
@@ -39,17 +38,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What a node does for clients of this library. Thread-safe; never blocks its caller. */
 public final class ClientService {
-    /** A node that has such a service. */
-    public interface Host {
-        ClientService clientService();
-    }
-
-    /** A queue whose changes can have the number of a client's request: see {@link ClientCommand}. */
-    public interface Numberable<T> {
-        /** A handle for one request: each command is applied once, also if the request comes again. */
-        RaftQueue<T> numbered(long session, long request);
-    }
-
     /** What one client may do. */
     public interface Rights {
         boolean may(ClientRole role, String queue);

@@ -40,13 +40,6 @@ public final class NodeTls implements AutoCloseable {
     private static final long ASK_SECONDS = 10;
     private static final long WARNING_DAYS = 30;
 
-    /** A running node or server that has certificates, which others may use, too. */
-    public interface Owner {
-        /** Its certificates, or null if it speaks without TLS. */
-        @Nullable
-        NodeTls tls();
-    }
-
     /** The protocol of the connection for data, and that of the other one. */
     private static final String DATA = "raftqueue-data";
 

@@ -8,6 +8,7 @@ import io.raftqueue.Tls;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
@@ -206,7 +207,7 @@ class StrangersAtTheRaftPortTest {
         try (Socket socket = dial(context(SHOP.member("node02")))) {
             socket.getOutputStream().write(Frames.greeting(7));
             assertThat(socket.getInputStream().read()).isPositive();
-            ((NodeTls.Owner) node).tls().lockOut(id -> id.equals("node02"));
+            NodeInternals.of(node).tls().lockOut(id -> id.equals("node02"));
             assertThat(ended(socket)).isTrue();
         }
         isRefused(SHOP.member("node02"), "the certificate for urn:raftqueue:shop:node02 is locked out");

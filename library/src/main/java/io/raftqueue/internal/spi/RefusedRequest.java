@@ -1,4 +1,4 @@
-package io.raftqueue.internal.callbacks;
+package io.raftqueue.internal.spi;
 
 /**
  * The state's answer to a numbered request, where the API has no word for it. A look at the queue cannot replace it: a repeated

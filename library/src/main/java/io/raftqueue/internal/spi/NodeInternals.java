@@ -1,0 +1,44 @@
+package io.raftqueue.internal.spi;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.tls.NodeTls;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The features of a node that servers need and that {@link RaftNode} does not expose. The defaults describe a node
+ * that has none of them, such as an application's own implementation or wrapper.
+ */
+public interface NodeInternals {
+    /** Returns the internals of the node, or the defaults if it is not one of this library's. */
+    static NodeInternals of(RaftNode node) {
+        return node instanceof NodeInternals internals ? internals : new NodeInternals() {};
+    }
+
+    /** Returns the node's certificates, or null if it does not use TLS. */
+    default @Nullable NodeTls tls() {
+        return null;
+    }
+
+    /** Returns the service for Java clients, or null if the node has none. */
+    default @Nullable ClientService clientService() {
+        return null;
+    }
+
+    /**
+     * Returns a view of one of this node's queues that completes the futures of sends inline, which saves two thread
+     * switches per send. Callbacks on these futures must not block: they run on the node's own threads.
+     */
+    default <T> RaftQueue<T> withInlineCallbacks(RaftQueue<T> queue) {
+        return queue;
+    }
+
+    /**
+     * Returns a view of one of this node's queues for a single idempotent request: its commands are applied once, even
+     * if the request is retried. Returns null if the node cannot deduplicate requests.
+     */
+    default <T> @Nullable RaftQueue<T> numbered(RaftQueue<T> queue, long session, long request) {
+        return null;
+    }
+}

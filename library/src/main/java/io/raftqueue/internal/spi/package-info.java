@@ -1,0 +1,8 @@
+/**
+ * What a node offers to the servers in front of it beyond the public API: {@code NodeInternals}, and
+ * {@code RefusedRequest} for the errors of numbered requests.
+ */
+@NullMarked
+package io.raftqueue.internal.spi;
+
+import org.jspecify.annotations.NullMarked;
