@@ -14,11 +14,12 @@ import org.jspecify.annotations.Nullable;
  * rolling upgrade only commands are proposed that all members can read. For a member that is down, the last known level
  * counts. But levels that the log already has are always allowed. Owned by the raft thread.
  */
-final class FormatLevels {
+public final class FormatLevels {
     private final UUID self;
     private final Map<UUID, Integer> lastKnown = new HashMap<>();
     private int reached = CommandCodec.FIRST_LEVEL;
     private volatile int common = CommandCodec.FIRST_LEVEL;
+    private int ceiling = CommandCodec.LEVEL;
 
     FormatLevels(UUID self) {
         this.self = self;
@@ -37,11 +38,13 @@ final class FormatLevels {
             return;
         }
         int smallest = CommandCodec.LEVEL;
+        ceiling = CommandCodec.LEVEL;
         for (Member m : configuration.members()) {
             if (!m.incarnation().equals(self)) {
                 int now = level.applyAsInt(m);
                 if (now > 0) {
                     lastKnown.put(m.incarnation(), now);
+                    ceiling = Math.min(ceiling, now);
                 }
                 smallest = Math.min(smallest, lastKnown.getOrDefault(m.incarnation(), CommandCodec.FIRST_LEVEL));
             }
@@ -50,8 +53,16 @@ final class FormatLevels {
         common = Math.max(smallest, reached);
     }
 
-    /** Callable from any thread. */
-    int common() {
+    /** The highest level that every member is known to read. Callable from any thread. */
+    public int common() {
         return common;
+    }
+
+    /**
+     * The highest level that no connected member has ruled out. Between {@link #common} and this one, it is not known yet
+     * whether all members read a command.
+     */
+    public int ceiling() {
+        return Math.max(ceiling, reached);
     }
 }

@@ -423,6 +423,10 @@ public final class Membership {
         return formats.common();
     }
 
+    public FormatLevels formatLevels() {
+        return formats;
+    }
+
     public void appliedLevel(int level) {
         formats.applied(level);
     }

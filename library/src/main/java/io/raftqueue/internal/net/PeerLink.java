@@ -38,7 +38,7 @@ public final class PeerLink {
 
     private volatile @Nullable OutboundConnection connection;
 
-    /** Highest level of commands that the other side can read; 0 before its first pulse. */
+    /** Highest level of commands that the other side can read; 0 until it has said so on the current connection. */
     private volatile int formatLevel;
 
     private volatile long troubledAt = System.nanoTime();
@@ -158,6 +158,7 @@ public final class PeerLink {
             return null;
         } finally {
             connection = null;
+            formatLevel = 0; // the peer may come back as another release
             unheard = serving.formatLevel() == 0 ? whyUnheard(serving) : null;
         }
     }
@@ -182,7 +183,7 @@ public final class PeerLink {
         backoff = Math.min(MAX_BACKOFF_MS, backoff * 2);
     }
 
-    /** The highest level of commands that the other side can read; 0 before its first pulse. */
+    /** The highest level of commands that the other side can read; 0 until it has said so on the current connection. */
     public int formatLevel() {
         return formatLevel;
     }

@@ -31,14 +31,11 @@ final class CallerFailures {
     /**
      * No take was begun for the caller in its time.
      *
-     * @param supported whether all members can read the command
      * @param returning whether messages are on their way back to the queue
      * @param noMemory whether only memory was missing
      */
-    RuntimeException notBegun(Caller<?> caller, boolean supported, boolean returning, boolean noMemory) {
-        if (!supported) {
-            return ReplicatedNode.unread(consumers.replica);
-        }
+    RuntimeException notBegun(Caller<?> caller, boolean returning, boolean noMemory) {
+
         String state = consumers.replica.situationNow();
         Throwable refusal = consumers.returns.refusal(queue);
         if (returning && refusal instanceof StorageFullException) {

@@ -22,16 +22,14 @@ final class FetchCommands {
     private final String queue;
     private final Asking how;
     private final LocalConsumers consumers;
-    /** The level that all members must read for these commands, and the one for commands with a limit in bytes. */
-    private final int level;
-
+    /** The format level of commands with a limit in bytes. */
     private final int boundedLevel;
 
     FetchCommands(String queue, Asking how, LocalConsumers consumers) {
         this.queue = queue;
         this.how = how;
         this.consumers = consumers;
-        this.level = how.command(queue, 1, 0, consumers.replica).level();
+
         this.boundedLevel = how.command(queue, 1, 1, consumers.replica).level();
     }
 
@@ -60,11 +58,6 @@ final class FetchCommands {
                 fetch.deadline,
                 (@Nullable Result late) -> callers.answered(fetch, late)));
         return true;
-    }
-
-    /** Whether all members can read these commands. */
-    boolean areSupported() {
-        return consumers.replica.formatLevel() >= level;
     }
 
     /**

@@ -66,7 +66,6 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     final Replica replica;
     private final HeapShare taken;
     final LocalConsumers consumers;
-    final UnreadCommands commands;
 
     /** Completes with the consumers. The replica may fail before they exist, on its own thread. */
     private final CompletableFuture<LocalConsumers> started = new CompletableFuture<>();
@@ -108,7 +107,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             throw e;
         }
         this.receipts = new Receipts(replica::secret);
-        this.commands = new UnreadCommands(replica, threads.timer);
+
         this.taken = HeapBudget.ofThisProcess().share();
         this.consumers = new LocalConsumers(
                 replica,
@@ -396,7 +395,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             ended = why;
             whenClosed.forEach(Runnable::run);
             consumers.end(why);
-            commands.close();
+
             if (inGoodOrder) {
                 consumers.finish(why);
                 replica.close();
@@ -432,13 +431,6 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         if (why != null) {
             throw why.get();
         }
-    }
-
-    /** The exception for commands that not all members can read: a member of an older release would stop at them. */
-    static NoLeaderException unread(Replica replica) {
-        return new NoLeaderException(
-                "not applied: not every member of the cluster is known to run a release that has leases;"
-                        + " upgrade the others, or retry when they are up: " + replica.situationNow());
     }
 
     /**

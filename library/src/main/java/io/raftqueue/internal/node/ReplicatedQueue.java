@@ -253,7 +253,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     CompletableFuture<Result> submit(Command command, UnaryOperator<Command> place) {
         Command numbered = place.apply(command);
-        CompletableFuture<Result> answer = node.commands.submit(numbered, deadline());
+        CompletableFuture<Result> answer = node.replica.submit(numbered, deadline());
         return numbered == command ? answer : answer.thenApply(this::ofRequest);
     }
 

@@ -8,8 +8,6 @@ import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.settings.QueueSetting;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 
 /**
@@ -17,24 +15,17 @@ import java.util.function.UnaryOperator;
  * change other settings meanwhile. The function runs on its own thread, because it may wait.
  */
 final class SettingsChange {
-    private static final long MEMBERS_REPORT_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ReplicatedNode node;
     private final String queue;
     private final UnaryOperator<QueueSettings> change;
     private final long deadline;
 
-    /** Members report their level soon after they have joined, and count as older ones until then. */
-    private final long allHaveReported;
-
     SettingsChange(ReplicatedNode node, String queue, UnaryOperator<QueueSettings> change, long timeoutNanos) {
         this.node = node;
         this.queue = queue;
         this.change = change;
-        long now = System.nanoTime();
-        deadline = now + timeoutNanos;
-        allHaveReported = now + Math.min(timeoutNanos, MEMBERS_REPORT_NANOS);
+        this.deadline = System.nanoTime() + timeoutNanos;
     }
 
     CompletableFuture<Void> submit() {
@@ -76,13 +67,6 @@ final class SettingsChange {
         if (common == CommandCodec.FIRST_LEVEL && limits.keySet().containsAll(changed.keySet())) {
             changed.putAll(limits); // an older member knows both or none
         }
-        Command command = new Command.Configure(queue, changed);
-        if (command.level() <= common) {
-            return node.replica.submit(command, deadline);
-        } else if (System.nanoTime() - allHaveReported >= 0) {
-            return CompletableFuture.failedFuture(ReplicatedNode.unread(node.replica));
-        }
-        LockSupport.parkNanos(LOOK_AGAIN_NANOS); // not by the node's timer, which drops its tasks when the node closes
-        return propose();
+        return node.replica.submit(new Command.Configure(queue, changed), deadline);
     }
 }

@@ -196,10 +196,7 @@ final class WaitingCallers {
      *     callers, but asks for all that these want
      */
     private void propose(long there, long bytesThere, List<Runnable> outside) {
-        if (!commands.areSupported()) {
-            pause();
-            return;
-        }
+
         var callers = new ArrayList<Caller<?>>(1);
         long wanted = 0;
         long deadline = 0;
@@ -455,7 +452,7 @@ final class WaitingCallers {
     private RuntimeException outOfTime(Caller<?> caller) {
         return line.isCovered(caller)
                 ? failures.unknown("the time was up; if it was, it is put back")
-                : failures.notBegun(caller, commands.areSupported(), handovers.returning() > 0, noMemory);
+                : failures.notBegun(caller, handovers.returning() > 0, noMemory);
     }
 
     /** Fails these callers at once, except those that a fetch in flight may serve: they fail if it does not. */

@@ -25,7 +25,6 @@
  *       of its message.
  *   <li>{@code Browse} and {@code Inspection}: messages that stay in the queue, alone or with their deliveries. The log may
  *       have moved a body since ({@code StoredBody}), and a codec may not read it ({@code Decoded}).
- *   <li>{@code UnreadCommands}: commands that wait until every member is known to read them.
  *   <li>{@code SettingsChange}: changes the settings that the whole cluster has, as far as all members can read them.
  * </ul>
  *

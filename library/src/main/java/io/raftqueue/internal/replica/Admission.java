@@ -1,6 +1,5 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.consensus.Configuration;
@@ -49,11 +48,6 @@ final class Admission {
         }
         if (f.full()) { // its log accepts nothing, and its state does not change
             return core.disk.refusal();
-        }
-        if (command.level() > core.membership.formatLevel()) { // a member of an older release would stop at it
-            return new NoLeaderException(
-                    "not applied: not every member of the cluster is known to run a release that can do this; upgrade"
-                            + " the others, or retry when they are up (" + board.status() + ")");
         }
         return null;
     }

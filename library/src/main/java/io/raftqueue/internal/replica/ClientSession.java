@@ -11,6 +11,7 @@ import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.OpenCall.Stage;
+import io.raftqueue.internal.replica.VersionGate.Decision;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -64,6 +65,18 @@ class ClientSession {
 
         private final boolean stores;
 
+        /** The format level of the command. */
+        final int level;
+
+        /** See {@link VersionGate#namesLeases}. */
+        final boolean namesLeases;
+
+        /** Set by {@link VersionGate#tick}. */
+        boolean blocksOthers;
+
+        /** That of the session in which it is queued. The change of stage publishes it to other threads. */
+        private transient @Nullable VersionGate gate;
+
         Submission(
                 Command command,
                 CompletableFuture<Result> caller,
@@ -103,6 +116,15 @@ class ClientSession {
                     since);
             this.command = command;
             this.stores = command.bodies() > 0;
+            this.level = command.level();
+            this.namesLeases = VersionGate.namesLeases(command);
+        }
+
+        @Override
+        RuntimeException timedOutInQueue(long now, String situation) {
+            return gate == null || gate.isSupported(this)
+                    ? super.timedOutInQueue(now, situation)
+                    : VersionGate.refusal(this, situation);
         }
 
         private Command takeCommand() {
@@ -135,6 +157,7 @@ class ClientSession {
 
     private final ReplicaCore core;
     private final UUID self;
+    private final VersionGate gate;
     private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
     private final Gathering gathering = new Gathering();
@@ -158,6 +181,7 @@ class ClientSession {
     ClientSession(ReplicaCore core, long epoch) {
         this.core = core;
         this.self = core.world.self().incarnation();
+        this.gate = new VersionGate(core.membership.formatLevels());
         this.epoch = epoch;
     }
 
@@ -186,6 +210,7 @@ class ClientSession {
                             + " bytes at least, more than the " + MAX_COMMAND_BYTES
                             + " that one log entry takes: send it in parts"));
         }
+        call.gate = gate;
         call.advance(Stage.HANDED_IN, Stage.WAITING);
         waiting.add(call); // also when it has ended: then it never begins
     }
@@ -214,10 +239,14 @@ class ClientSession {
      * sent yet.
      */
     long gatherNanos(long now) {
-        if (waiting.isEmpty() || inFlight.size() == WINDOW || !open()) {
+        if (waiting.isEmpty() || inFlight.size() == WINDOW || !open() || isHeld(waiting.element())) {
             return Long.MAX_VALUE;
         }
         return gathering.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
+    }
+
+    private boolean isHeld(Submission head) {
+        return gate.decide(head) == Decision.WAIT && !head.isOver();
     }
 
     /** For how long another batch is likely to follow; 0 if none is. */
@@ -244,12 +273,15 @@ class ClientSession {
         String situation = null; // made once, as many may be refused here
         while (!waiting.isEmpty() && packed.size() < MAX_BATCH_COMMANDS) {
             Submission call = waiting.element();
-            if (!packed.isEmpty() && bytes + call.size > MAX_BATCH_BYTES) {
+            if (isHeld(call) || (!packed.isEmpty() && bytes + call.size > MAX_BATCH_BYTES)) {
                 break;
             }
             waiting.remove();
             core.calls.left(call);
-            if (full && call.deadline - now < answerTakes + answerTakes / 2) { // some answers take longer
+            if (!gate.isSupported(call)) {
+                situation = situation == null ? core.world.events().situation() : situation;
+                call.end(Stage.WAITING, VersionGate.refusal(call, situation));
+            } else if (full && call.deadline - now < answerTakes + answerTakes / 2) { // some answers take longer
                 // It would be answered too late, and delay those behind it until none is answered in time.
                 situation = situation == null ? core.world.events().situation() : situation;
                 call.end(Stage.WAITING, tooLate(call, now, situation));
@@ -272,7 +304,7 @@ class ClientSession {
 
     private Batch numbered(List<Command> commands, List<Submission> packed) {
         long serial = nextSerial++;
-        // A command may have a higher level: it was submitted before a member joined that may not read it.
+        // A renumbered batch may have a higher level: it passed the gate before an older member joined.
         int level = Math.max(core.membership.formatLevel(), CommandCodec.level(commands));
         byte[] batch = CommandCodec.encode(new CommandBatch(level, self, epoch, serial, commands));
         return new Batch(new Forward(epoch, serial, batch), packed);
@@ -476,6 +508,9 @@ class ClientSession {
             }
             return ended;
         });
+        if (open()) {
+            gate.tick(waiting, now);
+        }
         askAfterQuiet(now);
     }
 

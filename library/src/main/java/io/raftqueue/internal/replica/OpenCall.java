@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.internal.text.TimeText;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -124,6 +125,12 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     /** A call that changes nothing. */
     public static <T> OpenCall<T> read(CompletableFuture<T> caller, long deadline, long since) {
         return new OpenCall<>(caller, ignored -> {}, 0, false, deadline, since);
+    }
+
+    /** The exception for a call whose deadline passed while it was queued. */
+    RuntimeException timedOutInQueue(long now, String situation) {
+        return new NoLeaderException(
+                "not applied: no leader took it within " + elapsed(now) + "; retry is safe (" + situation + ")");
     }
 
     String elapsed(long now) {

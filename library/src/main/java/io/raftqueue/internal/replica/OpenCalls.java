@@ -112,10 +112,7 @@ public final class OpenCalls {
                         new NoLeaderException("not applied: " + node + " did not come to this request" + within
                                 + ": its disk does not answer, or the machine has no time for it; ask another node, retry"
                                 + " is safe"))
-                || call.end(
-                        Stage.WAITING,
-                        new NoLeaderException(
-                                "not applied: no leader took it" + within + "; retry is safe (" + state + ")"));
+                || (call.get() == Stage.WAITING && call.end(Stage.WAITING, call.timedOutInQueue(now, state)));
         Stage stage = ended ? Stage.OVER : call.get();
         if (stage == Stage.WAITING) { // a client has just put it back in line
             end(call, now, state);

@@ -48,8 +48,9 @@ public interface Replica extends AutoCloseable {
     }
 
     /**
-     * Applies the command once on every member, in the order in which this replica's callers submit. Fails at once with
-     * a {@link io.raftqueue.NoLeaderException} when its level is above {@link #formatLevel}.
+     * Applies the command once on every member, in the order in which this replica's callers submit. A command above
+     * {@link #formatLevel} waits for members whose level is not known, and fails with a
+     * {@link io.raftqueue.NoLeaderException} if one cannot read it: see {@code VersionGate}.
      */
     default CompletableFuture<Result> submit(Command command, long deadlineNanos) {
         return submit(command, deadlineNanos, ignored -> {});
@@ -74,8 +75,8 @@ public interface Replica extends AutoCloseable {
     }
 
     /**
-     * The highest level of commands that every member can read, 1 while that of one is unknown. A command above it is
-     * refused, because a member of an older release would stop at it. Never blocks.
+     * The highest level of commands that every member can read, 1 while that of one is unknown. Callers use it only
+     * to choose between a command and its older equivalent. Never blocks.
      */
     default int formatLevel() {
         return CommandCodec.LEVEL;

@@ -11,6 +11,7 @@
  *   <li>{@code OpenCalls}: every caller that waits for an answer, until its deadline; {@code OpenCall}: one of them.
  *   <li>{@code ClientSession}: packs commands into numbered batches and sends them to the leader, again after a
  *       failover.
+ *   <li>{@code VersionGate}: holds or refuses the next command if a member may not be able to read it.
  *   <li>{@code ForwardedBatches}: on the leader, appends each batch once and in order.
  *   <li>{@code LogSync}: calls fsync, on each member; {@code internal.consensus} commits what a majority has on disk.
  *   <li>{@code Applier}: applies committed entries to the {@code QueueState} and answers the session's callers.

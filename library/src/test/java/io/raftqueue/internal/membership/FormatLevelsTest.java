@@ -74,4 +74,16 @@ class FormatLevelsTest {
         told.put(2, CommandCodec.LEVEL + 1);
         assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL);
     }
+
+    @Test
+    void onlyAConnectedMemberRulesOutALevel() {
+        common(1, 2);
+        assertThat(levels.ceiling()).as("not heard from yet").isEqualTo(CommandCodec.LEVEL);
+        told.put(2, CommandCodec.FIRST_LEVEL);
+        common(1, 2);
+        assertThat(levels.ceiling()).isEqualTo(CommandCodec.FIRST_LEVEL);
+        told.clear();
+        common(1, 2);
+        assertThat(levels.ceiling()).as("it may come back upgraded").isEqualTo(CommandCodec.LEVEL);
+    }
 }

@@ -277,14 +277,12 @@ class HostileCodeTest {
 
     /** Whoever waits for members that do not say what they read is no reason to stop the node's timer. */
     @Test
-    void aChangeOfSettingsThatIsTriedAgainNeverRunsOnTheTimer() {
+    void aChangeOfSettingsThatWaitsNeverRunsOnTheTimer() {
         Set<String> threads = ConcurrentHashMap.newKeySet();
-        lone.replica.formatLevel(1);
+        lone.replica.formatLevelUnknown();
         var change = lone.node.configureQueue("orders", now -> {
             threads.add(Thread.currentThread().getName());
-            if (threads.size() > 1) {
-                lone.replica.formatLevel(CommandCodec.SECOND_LEVEL);
-            }
+
             return now.lease(Duration.ofSeconds(5));
         });
         await().during(Duration.ofMillis(200)).until(() -> !threads.isEmpty());

@@ -66,6 +66,7 @@ public class LoneReplica implements Replica {
     private volatile boolean full;
     private volatile boolean closed;
     private volatile int formatLevel = CommandCodec.LEVEL;
+    private volatile boolean levelUnknown;
     private volatile long secret;
     private volatile boolean behind;
     private long index;
@@ -176,7 +177,7 @@ public class LoneReplica implements Replica {
         if (closed) {
             return CompletableFuture.failedFuture(new ClosedException("closed"));
         }
-        if (command.level() > formatLevel) {
+        if (command.level() > formatLevel && !levelUnknown) {
             return CompletableFuture.failedFuture(new NoLeaderException("not every member can read it"));
         }
         var answer = new CompletableFuture<Result>();
@@ -381,6 +382,17 @@ public class LoneReplica implements Replica {
     /** What all members read from now on. */
     public void formatLevel(int level) {
         formatLevel = level;
+        if (levelUnknown) {
+            levelUnknown = false;
+            release();
+        }
+    }
+
+    /** A member has not reported its level: commands wait in order until {@link #formatLevel(int)} is called. */
+    void formatLevelUnknown() {
+        hold();
+        levelUnknown = true;
+        formatLevel = CommandCodec.FIRST_LEVEL;
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.LoneNode.Way;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.SendingCommand;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -214,7 +215,7 @@ class ReplicatedQueueTest {
 
     @Test
     void settingsWaitUntilMembersThatHaveJustJoinedSayWhatTheyKnow() {
-        lone.replica.formatLevel(1);
+        lone.replica.formatLevelUnknown();
         var pausing = lone.node.configureQueue("orders", settings -> settings.paused(true));
         await().pollDelay(Duration.ofMillis(100)).until(() -> !pausing.isDone());
         lone.replica.formatLevel(CommandCodec.SECOND_LEVEL);
@@ -222,42 +223,25 @@ class ReplicatedQueueTest {
         assertThat(lone.node.queueStats("orders").settings().paused()).isTrue();
     }
 
-    /** As plain sends wait for a leader. */
-    @Test
-    void sendsWithKeysWaitInTheirOrderUntilMembersThatHaveJustStartedSayWhatTheyKnow() {
-        way.needsMember("a client speaks only to clusters whose members all know its commands");
-        lone.replica.formatLevel(1);
-        var first = queue.sendAsync("a", SendOptions.none().key("A-1"));
-        var second = queue.sendAsync("b", SendOptions.none().key("A-2"));
-        assertThat(CompletableFuture.supplyAsync(() -> queue.send("plain")).join())
-                .isEqualTo(1);
-        await().during(Duration.ofMillis(100)).until(() -> !first.isDone() && !second.isDone());
-        lone.replica.formatLevel(CommandCodec.LEVEL);
-        var third = queue.sendAsync("c", SendOptions.none().key("A-3"));
-        assertThat(List.of(first.join(), second.join(), third.join())).containsExactly(2L, 3L, 4L);
-    }
-
     @Test
     void aPlainSendDoesNotPassAnEarlierSendOfItsCaller() {
-        lone.replica.formatLevel(1);
+        lone.replica.formatLevelUnknown();
         var first = queue.sendAsync("a", SendOptions.none().key("A-1"));
         var second = queue.sendAsync("b");
         lone.replica.formatLevel(CommandCodec.LEVEL);
         assertThat(List.of(first.join(), second.join())).containsExactly(1L, 2L);
     }
 
-    /** An older member may stay for hours, and plain sends go on with it. */
     @Test
-    void aPlainSendWaitsOnlyForHalfOfItsTimeBehindOneThatCannotGo() {
-        way.needsMember("a client speaks only to clusters whose members all know its commands");
-        lone.replica.formatLevel(1);
-        var first = queue.sendAsync("a", SendOptions.none().key("A-1"));
-        assertThat(queue.withTimeout(Duration.ofMillis(200)).send("b")).isEqualTo(1);
-        assertThat(first).isNotDone();
+    void anErrorInSubmitEndsOneCommandAlone() {
+        way.needsMember("a client is told of the error by its server");
+        lone.replica.broken.set(SendingCommand.SendEach.class);
+        assertThatThrownBy(() -> queue.send("a", SendOptions.none().key("A-1"))).isInstanceOf(StackOverflowError.class);
+        assertThat(queue.send("b", SendOptions.none().key("A-2"))).isEqualTo(1);
     }
 
     @Test
-    void aSendWithAKeyIsRefusedAtItsDeadlineWhereAMemberCannotReadIt() {
+    void aSendWithAKeyIsRefusedWhereAMemberCannotReadIt() {
         way.needsMember("a client speaks only to clusters whose members all know its commands");
         lone.replica.formatLevel(1);
         RaftQueue<String> hasty = queue.withTimeout(Duration.ofMillis(50));

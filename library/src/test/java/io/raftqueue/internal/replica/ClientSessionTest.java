@@ -133,7 +133,7 @@ class ClientSessionTest {
 
     /** In the second release, some commands were of level 2 or 3: so an old log may have such batches. */
     @Test
-    void whatWasTakenInBeforeAnotherMemberJoinedHasItsOwnLevel() {
+    void whatWasTakenInBeforeAnotherMemberJoinedWaitsForItsLevel() {
         node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, true))));
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
         open = false;
@@ -141,6 +141,10 @@ class ClientSessionTest {
         node.formatLevel = 0; // nothing is known of a member that has just joined
         node.hears(core, new AppendRequest(1, 1, 1, 2, 0, List.of(LoneCore.threeVoters(2))));
         open = true;
+        session.pump(0);
+        assertThat(forwarded).as("the new member might stop at it").isEmpty();
+        node.formatLevel = CommandCodec.SECOND_LEVEL;
+        node.pass(core, 20);
         session.pump(0);
         assertThat(forwarded).extracting(CommandBatch::level).containsExactly(CommandCodec.SECOND_LEVEL);
     }
