@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param contentType null when there is no body
  * @param rest what follows the body, if it is too large for the memory; null for nothing
  * @param undelivered runs on the I/O thread if the network did not take the whole answer
+ * @param error set for an error response, whose body is written later by the route's {@link ErrorFormat}
  */
 record Answer(
         int status,
@@ -20,7 +21,8 @@ record Answer(
         List<byte[]> body,
         Map<String, String> headers,
         @Nullable Rest rest,
-        Runnable undelivered) {
+        Runnable undelivered,
+        Problem.@Nullable Details error) {
     /** The rest of an answer, a piece at a time. */
     interface Rest {
         /**
@@ -39,7 +41,11 @@ record Answer(
     static final String TEXT = "text/plain; charset=utf-8";
 
     static Answer empty(int status) {
-        return new Answer(status, null, List.of(), Map.of(), null, NOT_MISSED);
+        return new Answer(status, null, List.of(), Map.of(), null, NOT_MISSED, null);
+    }
+
+    static Answer error(int status, Problem.Details error) {
+        return new Answer(status, null, List.of(), Map.of(), null, NOT_MISSED, error);
     }
 
     /** Compact JSON; this adds the LF at the end. */
@@ -53,12 +59,12 @@ record Answer(
     }
 
     static Answer of(int status, String contentType, byte[] body) {
-        return new Answer(status, contentType, List.of(body), Map.of(), null, NOT_MISSED);
+        return new Answer(status, contentType, List.of(body), Map.of(), null, NOT_MISSED, null);
     }
 
     /** JSON, without an LF at the end. */
     static Answer json(AnswerBytes body) {
-        return new Answer(200, JSON, body.pieces(), Map.of(), null, NOT_MISSED);
+        return new Answer(200, JSON, body.pieces(), Map.of(), null, NOT_MISSED, null);
     }
 
     long length() {
@@ -72,16 +78,16 @@ record Answer(
     Answer with(String name, String value) {
         var more = new LinkedHashMap<>(headers);
         more.put(name, value);
-        return new Answer(status, contentType, body, more, rest, undelivered);
+        return new Answer(status, contentType, body, more, rest, undelivered, error);
     }
 
-    Answer as(String otherType) {
-        return new Answer(status, otherType, body, headers, rest, undelivered);
+    Answer withBody(String type, String text) {
+        return new Answer(status, type, List.of(bytes(text)), headers, rest, undelivered, error);
     }
 
     /** This answer, with more behind it. */
     Answer followedBy(Rest more) {
-        return new Answer(status, contentType, body, headers, more, undelivered);
+        return new Answer(status, contentType, body, headers, more, undelivered, error);
     }
 
     /** Whether something has to be undone if the answer does not reach its client. */
@@ -91,7 +97,7 @@ record Answer(
 
     /** This answer; {@code whenUndelivered} runs if it does not reach its client. */
     Answer orElse(Runnable whenUndelivered) {
-        return new Answer(status, contentType, body, headers, rest, whenUndelivered);
+        return new Answer(status, contentType, body, headers, rest, whenUndelivered, error);
     }
 
     private static byte[] bytes(String text) {

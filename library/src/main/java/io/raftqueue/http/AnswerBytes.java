@@ -4,25 +4,25 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongConsumer;
 
 /**
  * The body of an answer while it is written. It grows by pieces, because a growing array would be copied and need
- * several times its size. Each piece is counted in {@link AnswerMemory} before it is allocated.
+ * several times its size. Each piece is reserved before it is allocated.
  */
 final class AnswerBytes {
     static final int PIECE = 64 << 10;
 
     private static final int FIRST = 512;
 
-    private final @Nullable AnswerMemory memory;
+    private final LongConsumer reserve;
     private final List<byte[]> full = new ArrayList<>();
     private byte[] last = new byte[FIRST];
     private int size;
 
-    /** @param memory null for what no client waits for */
-    AnswerBytes(@Nullable AnswerMemory memory) {
-        this.memory = memory;
+    /** @param reserve is told the size of each allocation beforehand, and may throw to refuse it */
+    AnswerBytes(LongConsumer reserve) {
+        this.reserve = reserve;
     }
 
     void write(int b) {
@@ -51,19 +51,13 @@ final class AnswerBytes {
 
     private void grow() {
         if (last.length < PIECE) {
-            take(last.length);
+            reserve.accept(last.length);
             last = Arrays.copyOf(last, 2 * last.length);
         } else {
-            take(PIECE);
+            reserve.accept(PIECE);
             full.add(last);
             last = new byte[PIECE];
             size = 0;
-        }
-    }
-
-    private void take(int more) {
-        if (memory != null) {
-            memory.take(more);
         }
     }
 

@@ -4,7 +4,6 @@ import io.undertow.server.HttpServerExchange;
 import io.undertow.util.HeaderMap;
 import io.undertow.util.Headers;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -16,9 +15,6 @@ import java.util.regex.Pattern;
 final class Browsers {
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}|\\[[0-9a-f:.%]+]");
 
-    /** GET requests that remove a message. Any page can make them by an image or a link. */
-    private static final Set<List<String>> REMOVING_GETS = Set.of(List.of("recieve"), List.of("receive"));
-
     private final Set<String> names = new HashSet<>();
 
     /** @param names host names of this server, besides localhost and IP addresses */
@@ -26,12 +22,26 @@ final class Browsers {
         names.forEach(name -> this.names.add(name.toLowerCase(Locale.ROOT)));
     }
 
-    /** @param known whether the name of the host proves itself: by a certificate, or because a browser has no token for others */
-    void check(HttpServerExchange exchange, List<String> path, boolean known) {
-        if (!path.isEmpty() && PageRoutes.PATH.get(0).equals(path.get(0))) {
-            return; // The same files for everybody. The page of one node links to that of another, which is another
-            // site.
-        }
+    /**
+     * Whether a browser asks for a web page. Java's HttpURLConnection accepts HTML too, but should get plain text, as
+     * curl does.
+     */
+    static boolean wantsHtml(HttpServerExchange exchange) {
+        String accept = exchange.getRequestHeaders().getFirst(Headers.ACCEPT);
+        String agent = exchange.getRequestHeaders().getFirst(Headers.USER_AGENT);
+        return accept != null
+                && accept.toLowerCase(Locale.ROOT).contains("text/html")
+                && agent != null
+                && agent.startsWith("Mozilla/");
+    }
+
+    /**
+     * Throws a refusal with 403 if another site may have caused the request.
+     *
+     * @param unsafeGet whether the request is a GET that removes a message
+     * @param known whether the name of the host proves itself: by a certificate, or because a browser has no token for others
+     */
+    void check(HttpServerExchange exchange, boolean unsafeGet, boolean known) {
         HeaderMap headers = exchange.getRequestHeaders();
         String site = headers.getFirst("Sec-Fetch-Site");
         if (site != null && !site.equals("none") && !site.equals("same-origin")) {
@@ -55,7 +65,7 @@ final class Browsers {
                     + ", which is not a name of this server: use localhost or an IP address, or start the server with"
                     + " -host and that name");
         }
-        if (site == null && REMOVING_GETS.contains(path)) {
+        if (site == null && unsafeGet) {
             // Browsers name the asking site only to https and loopback addresses.
             throw Problem.FOREIGN_PAGE.refuse(
                     "this request removes a message, and the browser does not say which site" + " sent it: use curl");

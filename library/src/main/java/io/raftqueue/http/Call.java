@@ -24,8 +24,8 @@ import org.xnio.IoUtils;
  * One HTTP request, from its head to the end of its answer. Only the I/O thread uses the connection, so there are no
  * locks. {@link InFlight} checks the deadlines regularly.
  */
-final class Call {
-    private static final Logger LOG = LoggerFactory.getLogger(HttpAdapter.class);
+final class Call implements AuthContext {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
 
     // The library keeps its own deadlines. After this time, the adapter answers in its place.
     private static final Duration GRACE = Duration.ofSeconds(5);
@@ -48,6 +48,7 @@ final class Call {
     private final HttpServerExchange exchange;
     private final Uri uri;
     private final InFlight inFlight;
+    private final ErrorFormat errorFormat;
     private final long begun = System.nanoTime();
     private final AnswerMemory answerMemory;
     private volatile long deadline = NONE;
@@ -74,34 +75,38 @@ final class Call {
     /** Who asks. Set before the handler runs, and again when the access file changes. */
     private volatile Visitor visitor = Visitor.ANYBODY;
 
-    private volatile Need need = Need.NOTHING;
+    private volatile Need need = Need.PUBLIC;
 
     private @Nullable Consumer<Problem.Refusal> whenRefused;
 
     /** Whether {@link InFlight} counts this request as one that waits for a message. */
     private boolean waits;
 
-    Call(HttpServerExchange exchange, Uri uri, InFlight inFlight) {
+    Call(HttpServerExchange exchange, Uri uri, InFlight inFlight, ErrorFormat errorFormat) {
+        this.errorFormat = errorFormat;
         this.exchange = exchange;
         this.uri = uri;
         this.inFlight = inFlight;
         this.answerMemory = new AnswerMemory(inFlight);
     }
 
-    Uri uri() {
+    @Override
+    public Uri uri() {
         return uri;
     }
 
-    Visitor visitor() {
+    @Override
+    public Visitor visitor() {
         return visitor;
     }
 
-    void visitor(Visitor who) {
+    @Override
+    public void visitor(Visitor who) {
         visitor = who;
     }
 
-    /** What its route needs. */
-    Need need() {
+    @Override
+    public Need need() {
         return need;
     }
 
@@ -109,7 +114,8 @@ final class Call {
         need = ofRoute;
     }
 
-    byte[] body() {
+    @Override
+    public byte[] body() {
         return body;
     }
 
@@ -120,8 +126,8 @@ final class Call {
         return taken;
     }
 
-    @Nullable
-    String header(String name) {
+    @Override
+    public @Nullable String header(String name) {
         String first = exchange.getRequestHeaders().getFirst(name);
         return first == null ? null : decoded(first);
     }
@@ -149,12 +155,13 @@ final class Call {
         return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + local.getPort();
     }
 
-    /** The address of the client. */
-    String peer() {
+    @Override
+    public String peer() {
         return Guard.address(exchange);
     }
 
-    boolean isSecure() {
+    @Override
+    public boolean isSecure() {
         return HttpsPort.isSecure(exchange);
     }
 
@@ -302,6 +309,11 @@ final class Call {
         }
     }
 
+    private Answer formatted(Answer made) {
+        Problem.Details error = made.error();
+        return error == null ? made : errorFormat.format(error, made);
+    }
+
     /** Returns a refusal if there is no memory for the answer until it is read, and the request can be repeated. */
     private Answer withinMemory(Answer made) {
         try {
@@ -312,7 +324,7 @@ final class Call {
                 return made;
             }
             made.undelivered().run();
-            return refusal.answer();
+            return formatted(refusal.answer());
         }
     }
 
@@ -323,7 +335,7 @@ final class Call {
             return;
         }
         answered = true;
-        Answer answer = withinMemory(made);
+        Answer answer = withinMemory(formatted(made));
         undelivered = answer.undelivered();
         streams = answer.rest() != null;
         droppableFrom = answerMemory.isLarge() && !streams ? System.nanoTime() + PATIENCE_NANOS : NONE;
@@ -445,8 +457,8 @@ final class Call {
         }
     }
 
-    /** The client may not do this any more: ends its wait. What is under way, such as a send, is finished. */
-    void refused(Problem.Refusal refusal) {
+    @Override
+    public void refused(Problem.Refusal refusal) {
         onIoThread(() -> {
             if (!answered && pending == null) {
                 answer(refusal.answer()); // its body has not arrived yet

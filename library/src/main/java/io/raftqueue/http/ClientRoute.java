@@ -21,8 +21,9 @@ record ClientRoute(RaftNode node, Guard guard) {
 
     private static final String BYTES = "application/octet-stream";
 
-    void addTo(Routes routes) {
-        routes.on("POST", "/client", Math.max(MOST_BYTES, routes.bodyLimit()), this::answer);
+    void addTo(RestRoutes routes) {
+        // Each command in the body needs its own role.
+        routes.on("POST", "/client", Need.AUTHENTICATED, Math.max(MOST_BYTES, routes.bodyLimit()), this::answer);
     }
 
     private CompletableFuture<Answer> answer(Call call) {

@@ -1,5 +1,8 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.RECEIVE;
+
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.raftqueue.ClosedException;
@@ -37,16 +40,22 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     /** How long messages that did not reach their client may wait for a leader to release them: as long as any lease. */
     private static final Duration RELEASE_TIMEOUT = TimeLimits.LONGEST_LEASE;
 
-    void addTo(Routes routes) {
-        routes.on("POST", "/queues/{}/lease", this::lease);
-        routes.numbered("POST", "/queues/{}/deliveries/{}/ack", Math.max(ACK_BYTES, routes.bodyLimit()), this::ack);
+    void addTo(RestRoutes routes) {
+        routes.on("POST", "/queues/{}/lease", Need.onQueueInPath(RECEIVE), this::lease);
+        // The handler also checks the role send for each queue to which the ack sends.
+        routes.numbered(
+                "POST",
+                "/queues/{}/deliveries/{}/ack",
+                Need.onQueueInPath(RECEIVE),
+                Math.max(ACK_BYTES, routes.bodyLimit()),
+                this::ack);
         settles(routes, "nack", DeliveryRoutes::nack, "delay", "error");
         settles(routes, "release", call -> Settlement.release());
         settles(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
         settles(routes, "extend", DeliveryRoutes::extend, "lease");
-        routes.numbered("POST", "/queues/{}/deliveries:ack", this::ackAll);
-        routes.numbered("POST", "/queues/{}/messages:requeue", this::requeue);
-        routes.numbered("DELETE", "/queues/{}/messages/{}", this::delete);
+        routes.numbered("POST", "/queues/{}/deliveries:ack", Need.onQueueInPath(RECEIVE), this::ackAll);
+        routes.numbered("POST", "/queues/{}/messages:requeue", Need.onQueueInPath(ADMIN), this::requeue);
+        routes.numbered("DELETE", "/queues/{}/messages/{}", Need.onQueueInPath(ADMIN), this::delete);
     }
 
     private CompletableFuture<Answer> lease(Call call) {
@@ -106,7 +115,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                     all,
                     at -> ",\"receipt\":\"" + leased.get(at).receipt() + "\",\"deliveryCount\":"
                             + leased.get(at).deliveryCount(),
-                    call.answerMemory());
+                    call.answerMemory()::take);
             call.answerMemory().shrinkTo(answer.length());
             return answer;
         });
@@ -133,8 +142,8 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 .thenApply(ids -> Answer.json(200, QueueRoutes.ids(ids)));
     }
 
-    private void settles(Routes routes, String verb, Function<Call, Settlement> how, String... parameters) {
-        routes.numbered("POST", "/queues/{}/deliveries/{}/" + verb, call -> {
+    private void settles(RestRoutes routes, String verb, Function<Call, Settlement> how, String... parameters) {
+        routes.numbered("POST", "/queues/{}/deliveries/{}/" + verb, Need.onQueueInPath(RECEIVE), call -> {
             Duration timeout = TimeParameters.timeout(call, parameters);
             Unsupported.refuseBody(call);
             return settle(call, timeout, how.apply(call));
@@ -273,7 +282,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         return MessageJson.list(
                 messages.stream().map(each -> each.message().payload()).toList(),
                 at -> status(messages.get(at)),
-                memory);
+                memory::take);
     }
 
     private static String status(MessageStatus<?> message) {

@@ -29,7 +29,7 @@ final class Guard {
     private final MemberAudit members = new MemberAudit();
 
     /** The requests of known clients, each with the list that knew it. */
-    private final Map<Call, AccessList> inside = new ConcurrentHashMap<>();
+    private final Map<AuthContext, AccessList> inside = new ConcurrentHashMap<>();
 
     private final AtomicBoolean looking = new AtomicBoolean();
 
@@ -82,7 +82,7 @@ final class Guard {
     }
 
     /** Finds out who makes a request. */
-    void meet(Call call) {
+    void meet(AuthContext call) {
         if (tls != null && !call.isSecure()) {
             if (!prefers()) {
                 call.visitor(new Visitor(null, false, ""));
@@ -111,7 +111,7 @@ final class Guard {
     }
 
     /** Throws a refusal with 400 if a request came without TLS, and it is needed. */
-    void checkSecure(Call call, HttpServerExchange exchange) {
+    void checkSecure(AuthContext call, HttpServerExchange exchange) {
         if (tls != null && !tls.prefers() && !call.isSecure()) {
             String host = call.header("Host");
             throw audited(
@@ -127,14 +127,14 @@ final class Guard {
     }
 
     /** Throws a refusal with 401, 403 or 429 if the client may not make this request. */
-    void admit(Call call, Need need, HttpServerExchange exchange) {
+    void admit(AuthContext call, Need need, HttpServerExchange exchange) {
         if (access != null && prefers() && !call.visitor().meets(need, call.uri())) {
             tokenless.increment();
         }
         try {
             call.visitor().check(need, call.uri());
             Client client = call.visitor().client();
-            if (client != null && need.ofKnown() && !call.visitor().free()) {
+            if (client != null && need.requiresToken() && !call.visitor().free()) {
                 rates.check(client);
             }
         } catch (Problem.Refusal refusal) {
@@ -142,7 +142,7 @@ final class Guard {
         }
     }
 
-    private Problem.Refusal audited(Problem.Refusal refusal, Call call, HttpServerExchange exchange) {
+    private Problem.Refusal audited(Problem.Refusal refusal, AuthContext call, HttpServerExchange exchange) {
         if (refusals.isOver(address(exchange))) {
             Audit.log(
                     call.visitor().name(),
@@ -154,7 +154,7 @@ final class Guard {
         return refusal;
     }
 
-    void left(Call call) {
+    void left(AuthContext call) {
         inside.remove(call);
     }
 
@@ -177,7 +177,7 @@ final class Guard {
     }
 
     /**
-     * Looks whether the file or the members changed, and ends requests that would not be let in now. Call it about once a
+     * Looks whether the file or the members changed, and ends requests that would not be let in now. AuthContext it about once a
      * second. While a disk hangs, further calls return at once, because they share a few threads with the requests.
      */
     void look(RaftNode node) {
@@ -207,7 +207,7 @@ final class Guard {
         });
     }
 
-    private static void recheck(Call call, AccessList now) {
+    private static void recheck(AuthContext call, AccessList now) {
         Client before = call.visitor().client();
         call.visitor(new Visitor(
                 before == null ? null : now.same(before),
@@ -232,7 +232,7 @@ final class Guard {
     }
 
     /** Writes down what operators did. */
-    void audit(Call call, HttpServerExchange exchange, Answer answer) {
+    void audit(AuthContext call, HttpServerExchange exchange, Answer answer) {
         int status = answer.status();
         if (access != null && call.need().role() == ClientRole.ADMIN) {
             byte[] body = call.body();
@@ -242,7 +242,7 @@ final class Guard {
     }
 
     /** Writes down what an operator did by a request that may do anything. */
-    void did(Call call, String what) {
+    void did(AuthContext call, String what) {
         if (access != null) {
             Audit.log(call.visitor().name(), call.peer(), what);
         }

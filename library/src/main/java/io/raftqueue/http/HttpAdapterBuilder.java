@@ -8,6 +8,7 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -184,6 +185,7 @@ public final class HttpAdapterBuilder {
                 socketAddress,
                 tuning.apply(limits),
                 names == null ? Set.of() : names,
-                new Guard(clients, ownTls == null ? members : own, own != null)));
+                new Guard(clients, ownTls == null ? members : own, own != null),
+                List.of(new RestApi(node))));
     }
 }

@@ -31,7 +31,7 @@ import org.xnio.ssl.SslConnection;
  * connection says which it is.
  */
 final class HttpsPort {
-    private static final Logger LOG = LoggerFactory.getLogger(HttpAdapter.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
 
     /** Every TLS connection begins with this byte, and no HTTP request does. */
     private static final byte HANDSHAKE = 0x16;

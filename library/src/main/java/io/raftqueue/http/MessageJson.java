@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of messages under {@code /queues}. */
@@ -48,9 +49,10 @@ final class MessageJson {
      * The answer {@code {"messages":[…]}}.
      *
      * @param more fields of each message, each with a comma before it
+     * @param reserve is told the size of each allocation beforehand
      */
-    static Answer list(List<EncodedMessage> messages, IntFunction<String> more, AnswerMemory memory) {
-        var out = new AnswerBytes(memory);
+    static Answer list(List<EncodedMessage> messages, IntFunction<String> more, LongConsumer reserve) {
+        var out = new AnswerBytes(reserve);
         out.write("{\"messages\":[");
         for (int i = 0; i < messages.size(); i++) {
             out.write(i == 0 ? "{" : ",{");

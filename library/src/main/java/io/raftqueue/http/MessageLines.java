@@ -42,7 +42,7 @@ public final class MessageLines {
         if (status.error() != null) {
             Json.quote(more.append(",\"error\":"), status.error());
         }
-        var line = new AnswerBytes(null);
+        var line = new AnswerBytes(bytes -> {});
         line.write("{\"queue\":" + Json.quote(stored.queue()) + ",\"state\":\"" + lower(status.state()) + "\",");
         MessageJson.append(
                 line,

@@ -1,5 +1,8 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
@@ -17,21 +20,21 @@ record OperatorRoutes(RaftNode node, InFlight inFlight, Guard guard) {
     private static final Duration SNAPSHOT_DEADLINE = Duration.ofMinutes(5);
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
-    void addTo(Routes routes) {
-        routes.read("/members", this::members);
-        routes.read("/members/{}", this::member);
-        routes.on("DELETE", "/members/{}", this::remove);
-        routes.on("POST", "/members/{}/lead", this::lead);
-        routes.read("/livez", call -> now(Answer.text(200, "ok\n")));
-        routes.read("/readyz", this::readyz);
-        routes.read("/metrics", this::metrics);
-        routes.on("POST", "/snapshot", this::snapshot);
-        routes.on("GET", "/backup", new BackupRoute(node)::begin);
-        routes.read("/openapi.json", call -> now(Answer.of(200, Answer.JSON, description())));
+    void addTo(RestRoutes routes) {
+        routes.read("/members", Need.onAllQueues(BROWSE), this::members);
+        routes.read("/members/{}", Need.onAllQueues(BROWSE), this::member);
+        routes.on("DELETE", "/members/{}", Need.onAllQueues(ADMIN), this::remove);
+        routes.on("POST", "/members/{}/lead", Need.onAllQueues(ADMIN), this::lead);
+        routes.read("/livez", Need.PUBLIC, call -> now(Answer.text(200, "ok\n")), Route.Trait.ALWAYS_ADMITTED);
+        routes.read("/readyz", Need.PUBLIC, this::readyz, Route.Trait.ALWAYS_ADMITTED);
+        routes.read("/metrics", Need.onAllQueues(BROWSE), this::metrics, Route.Trait.ALWAYS_ADMITTED);
+        routes.on("POST", "/snapshot", Need.onAllQueues(ADMIN), this::snapshot);
+        routes.on("GET", "/backup", Need.onAllQueues(ADMIN), new BackupRoute(node)::begin);
+        routes.read("/openapi.json", Need.PUBLIC, call -> now(Answer.of(200, Answer.JSON, description())));
     }
 
     private static byte[] description() {
-        try (InputStream file = OperatorRoutes.class.getResourceAsStream("openapi.json")) {
+        try (InputStream file = OperatorRoutes.class.getResourceAsStream("/io/raftqueue/http/openapi.json")) {
             return Objects.requireNonNull(file, "openapi.json is missing in the jar")
                     .readAllBytes();
         } catch (IOException e) {
@@ -44,7 +47,7 @@ record OperatorRoutes(RaftNode node, InFlight inFlight, Guard guard) {
         var json = new StringBuilder("{\"cluster\":").append(nullable(status.clusterId()));
         json.append(",\"leader\":").append(nullable(status.leaderId()));
         json.append(",\"term\":").append(status.term()).append(",\"members\":[");
-        json.append(status.members().stream().map(OperatorRoutes::json).collect(Collectors.joining(",")));
+        json.append(status.members().stream().map(MemberJson::of).collect(Collectors.joining(",")));
         return now(Answer.json(200, json.append("]}")).with("Cache-Control", "no-store"));
     }
 
@@ -52,25 +55,10 @@ record OperatorRoutes(RaftNode node, InFlight inFlight, Guard guard) {
         String id = call.uri().path().get(1);
         for (MemberStatus member : node.status().members()) {
             if (member.id().equals(id)) {
-                return now(Answer.json(200, json(member)).with("Cache-Control", "no-store"));
+                return now(Answer.json(200, MemberJson.of(member)).with("Cache-Control", "no-store"));
             }
         }
         throw Problem.NOT_FOUND.refuse("there is no member " + Uri.shortened(id));
-    }
-
-    static String json(MemberStatus member) {
-        var json = new StringBuilder("{\"id\":").append(Json.quote(member.id()));
-        Json.quote(json.append(",\"raftAddress\":"), member.raftAddress());
-        Json.quote(json.append(",\"httpAddress\":"), member.httpAddress());
-        Json.quote(json.append(",\"role\":"), member.title());
-        json.append(",\"voter\":").append(member.voter());
-        json.append(",\"self\":").append(member.self());
-        json.append(",\"reachable\":").append(member.reachable());
-        // Only the leader knows the lag; elsewhere it is null.
-        json.append(",\"lag\":").append(member.lag() < 0 ? "null" : Long.toString(member.lag()));
-        Duration contact = member.lastContact();
-        json.append(",\"lastContact\":").append(contact == null ? "null" : "\"" + contact.toMillis() + "ms\"");
-        return json.append('}').toString();
     }
 
     private static String nullable(@Nullable String text) {

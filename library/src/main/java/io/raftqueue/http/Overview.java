@@ -14,10 +14,9 @@ import java.util.stream.Stream;
 
 /** All that people watch, in one answer: what is wrong, the members, and the figures of all queues. */
 record Overview(RaftNode node, Recent recent) {
-    Answer answer(Call call) {
-        call.uri().allowOnly(new TreeSet<>(List.of("queue", "recent")));
-        String one = call.uri().parameter("queue");
-        Visitor visitor = call.visitor();
+    Answer answer(Uri uri, Visitor visitor) {
+        uri.allowOnly(new TreeSet<>(List.of("queue", "recent")));
+        String one = uri.parameter("queue");
         NodeStatus status = node.status();
         List<QueueStats> queues = node.queues().stream()
                 .filter(queue -> one == null || one.equals(queue.name()))
@@ -31,7 +30,7 @@ record Overview(RaftNode node, Recent recent) {
         json.append(",\"may\":").append(everywhere);
         Recent.Sample now = recent.sample(queues);
         json.append(",\"now\":").append(json(whole ? now : now.withoutCommits()));
-        if (call.uri().flag("recent")) {
+        if (uri.flag("recent")) {
             List<Recent.Sample> samples =
                     one != null && !queues.isEmpty() ? recent.samples(one) : whole ? recent.samples() : List.of();
             json.append(",\"recent\":").append(list(samples.stream().map(Overview::json)));
@@ -56,7 +55,7 @@ record Overview(RaftNode node, Recent recent) {
         json.append(",\"release\":").append(release == null ? "null" : Json.quote(release));
         json.append(",\"cluster\":").append(status.clusterId() == null ? "null" : Json.quote(status.clusterId()));
         json.append(",\"leader\":").append(status.leaderId() == null ? "null" : Json.quote(status.leaderId()));
-        json.append(",\"members\":").append(list(status.members().stream().map(OperatorRoutes::json)));
+        json.append(",\"members\":").append(list(status.members().stream().map(MemberJson::of)));
         String full = status.stats().getOrDefault("disks_nearly_full", "");
         json.append(",\"disksNearlyFull\":")
                 .append(list(Stream.of(full.split(", "))

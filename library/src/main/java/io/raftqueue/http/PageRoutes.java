@@ -1,24 +1,21 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.GZIPOutputStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The page for people, which browsers get from {@code GET /}: files out of the jar, that anybody may read, because they
  * have no figures. Those come from {@code GET /overview}, for which the page sends a token.
  */
 record PageRoutes(Overview overview) {
-    /** The place of the page itself. {@code GET /} leads there if a browser asks. */
-    static final List<String> PATH = List.of("page");
 
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=utf-8",
@@ -37,21 +34,16 @@ record PageRoutes(Overview overview) {
     private static final int WORTH_PACKING = 1_400;
     private static final Map<String, Answer> FILES = new ConcurrentHashMap<>();
 
-    void addTo(Routes routes) {
-        routes.read("/page", call -> file(call, "index.html"));
-        routes.read("/page/{}", call -> file(call, call.uri().path().get(1)));
-        routes.read("/overview", call -> CompletableFuture.completedFuture(packed(call, overview.answer(call))));
-    }
-
-    /**
-     * Whether a browser asks for the page. Java's HttpURLConnection says that it accepts HTML, too; to such programs and
-     * to curl {@code GET /} answers with text.
-     */
-    static boolean isWanted(@Nullable String accept, @Nullable String agent) {
-        return accept != null
-                && accept.toLowerCase(Locale.ROOT).contains("text/html")
-                && agent != null
-                && agent.startsWith("Mozilla/");
+    void addTo(RestRoutes routes) {
+        routes.routes().homePage("/page");
+        // Cross-site, because the web UI of one node links to that of another.
+        routes.read("/page", Need.PUBLIC, call -> file(call, "index.html"), Route.Trait.CROSS_SITE);
+        routes.read(
+                "/page/{}", Need.PUBLIC, call -> file(call, call.uri().path().get(1)), Route.Trait.CROSS_SITE);
+        routes.read(
+                "/overview",
+                Need.onSomeQueue(BROWSE),
+                call -> CompletableFuture.completedFuture(packed(call, overview.answer(call.uri(), call.visitor()))));
     }
 
     private static CompletableFuture<Answer> file(Call call, String name) {
@@ -64,7 +56,7 @@ record PageRoutes(Overview overview) {
         if (type == null || !name.matches("[a-z]+\\.[a-z]+")) {
             throw unknown(name);
         }
-        try (InputStream file = PageRoutes.class.getResourceAsStream("page/" + name)) {
+        try (InputStream file = PageRoutes.class.getResourceAsStream("/io/raftqueue/http/page/" + name)) {
             if (file == null) {
                 throw unknown(name);
             }

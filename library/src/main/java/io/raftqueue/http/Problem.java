@@ -19,7 +19,7 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The errors of the HTTP interface, as {@code application/problem+json} (RFC 9457).
+ * The errors of the HTTP interface. The {@link ErrorFormat} of a route turns them into a response body.
  *
  * <p>Each {@code type} begins with one of two prefixes, so that a client need not know all types:
  * {@code urn:raftqueue:not-applied:} (nothing was applied, and nothing will be) and
@@ -77,12 +77,21 @@ enum Problem {
         this.type = (leavesOpen(status) ? MAY_HAVE_BEEN_APPLIED : NOT_APPLIED) + name;
     }
 
+    /** One occurrence of a problem. */
+    record Details(Problem problem, String detail) {}
+
+    String type() {
+        return type;
+    }
+
+    String title() {
+        return title;
+    }
+
     Answer answer(String text) {
         // The text may quote long input of the client.
         String detail = text.length() > LONGEST_DETAIL ? text.substring(0, LONGEST_DETAIL) + "…" : text;
-        String json = "{\"type\":" + Json.quote(type) + ",\"title\":" + Json.quote(title) + ",\"status\":" + status
-                + ",\"detail\":" + Json.quote(detail) + "}";
-        Answer answer = Answer.json(status, json).as("application/problem+json").with("Cache-Control", "no-store");
+        Answer answer = Answer.error(status, new Details(this, detail)).with("Cache-Control", "no-store");
         return status == UNAVAILABLE || status == TOO_MANY_REQUESTS ? answer.with("Retry-After", "1") : answer;
     }
 

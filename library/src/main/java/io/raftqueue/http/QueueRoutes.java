@@ -1,5 +1,10 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+import static io.raftqueue.internal.access.ClientRole.RECEIVE;
+import static io.raftqueue.internal.access.ClientRole.SEND;
+
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueSettings;
@@ -40,16 +45,21 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     /** Most bytes of payloads in one answer, unless it has a single message. */
     static final long ANSWER_BYTES = 4 << 20;
 
-    void addTo(Routes routes) {
-        routes.read("/queues", this::list);
-        routes.read("/queues/{}", this::show);
-        routes.on("PUT", "/queues/{}", this::configure);
-        routes.on("DELETE", "/queues/{}", this::delete);
-        routes.numbered("POST", "/queues/{}/messages", this::send);
-        routes.numbered("POST", "/queues/{}/messages:batch", Math.max(BATCH_BYTES, routes.bodyLimit()), this::sendAll);
-        routes.on("POST", "/queues/{}/receive", this::receive);
-        routes.read("/queues/{}/messages", this::browse);
-        routes.numbered("DELETE", "/queues/{}/messages", this::purge);
+    void addTo(RestRoutes routes) {
+        routes.read("/queues", Need.onSomeQueue(BROWSE), this::list);
+        routes.read("/queues/{}", Need.onQueueInPath(BROWSE), this::show);
+        routes.on("PUT", "/queues/{}", Need.onQueueInPath(ADMIN), this::configure);
+        routes.on("DELETE", "/queues/{}", Need.onQueueInPath(ADMIN), this::delete);
+        routes.numbered("POST", "/queues/{}/messages", Need.onQueueInPath(SEND), this::send);
+        routes.numbered(
+                "POST",
+                "/queues/{}/messages:batch",
+                Need.onQueueInPath(SEND),
+                Math.max(BATCH_BYTES, routes.bodyLimit()),
+                this::sendAll);
+        routes.on("POST", "/queues/{}/receive", Need.onQueueInPath(RECEIVE), this::receive);
+        routes.read("/queues/{}/messages", Need.onQueueInPath(BROWSE), this::browse);
+        routes.numbered("DELETE", "/queues/{}/messages", Need.onQueueInPath(ADMIN), this::purge);
         new DeliveryRoutes(node, this).addTo(routes);
     }
 
@@ -131,7 +141,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
                         taken,
                         messages -> messages.isEmpty()
                                 ? Answer.empty(204)
-                                : MessageJson.list(messages, at -> "", call.answerMemory())));
+                                : MessageJson.list(messages, at -> "", call.answerMemory()::take)));
     }
 
     /** Receives up to {@code ?max=} messages, and waits up to {@code ?wait=} for the first. */

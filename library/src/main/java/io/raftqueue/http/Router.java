@@ -8,14 +8,11 @@ import io.undertow.util.SameThreadExecutor;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The root handler: makes a {@link Call} of each exchange and finds its route. Never blocks. */
 record Router(Routes routes, InFlight inFlight, Connections connections, Browsers browsers, Guard guard)
         implements HttpHandler {
-    /** Requests about the node's health, which are answered under any load. */
-    private static final Set<List<String>> HEALTH =
-            Set.of(List.of("livez"), List.of("readyz"), List.of("metrics"), List.of("stats"));
-
     /** Nobody reads more from a client that showed no token. */
     private static final int STRANGERS_BYTES = 1 << 10;
 
@@ -38,8 +35,13 @@ record Router(Routes routes, InFlight inFlight, Connections connections, Browser
         } catch (Problem.Refusal refusal) {
             malformed = refusal;
         }
-        var call = new Call(exchange, uri, inFlight);
-        if (!inFlight.enter(call, HEALTH.contains(uri.path()))) {
+        // The route is looked up first, so that every refusal has its error format.
+        List<String> path = uri.path().isEmpty() && Browsers.wantsHtml(exchange) ? routes.homePage() : uri.path();
+        Route found =
+                malformed == null ? routes.find(exchange.getRequestMethod().toString(), path) : null;
+        ErrorFormat errorFormat = found == null ? ProblemJson.FORMAT : found.errorFormat();
+        var call = new Call(exchange, uri, inFlight, errorFormat);
+        if (!inFlight.enter(call, found != null && found.has(Route.Trait.ALWAYS_ADMITTED))) {
             call.answer(Problem.OVERLOADED.answer(
                     "too many requests wait on this node (" + inFlight.count() + "): try again, or at another node"));
             return;
@@ -51,10 +53,10 @@ record Router(Routes routes, InFlight inFlight, Connections connections, Browser
             next.proceed();
         });
         guard.meet(call);
-        Routes.Route route;
+        Route route;
         try {
             guard.checkSecure(call, exchange);
-            route = malformed == null ? route(call, exchange, uri) : refusal(malformed);
+            route = malformed == null ? checked(call, exchange, path, found) : refusal(malformed, errorFormat);
             call.need(route.need());
             guard.admit(call, route.need(), exchange);
         } catch (Problem.Refusal refusal) {
@@ -62,7 +64,7 @@ record Router(Routes routes, InFlight inFlight, Connections connections, Browser
                 call.answer(refusal.answer());
                 return;
             }
-            route = refusal(refusal);
+            route = refusal(refusal, errorFormat);
             call.need(route.need());
         }
         Call.Handler handler = route.handler();
@@ -85,24 +87,32 @@ record Router(Routes routes, InFlight inFlight, Connections connections, Browser
     }
 
     /** Refuses the request, but reads the body, within the limit, so that the connection can be used again. */
-    private Routes.Route refusal(Problem.Refusal refusal) {
-        return new Routes.Route(
-                call -> CompletableFuture.completedFuture(refusal.answer()), routes.bodyLimit(), Need.NOTHING);
+    private Route refusal(Problem.Refusal refusal, ErrorFormat errorFormat) {
+        return new Route(
+                call -> CompletableFuture.completedFuture(refusal.answer()),
+                Need.PUBLIC,
+                errorFormat,
+                routes.bodyLimit(),
+                Set.of());
     }
 
     /** Call it after the call was counted: either this sees that the node closes, or closing waits for the call. */
-    private Routes.Route route(Call call, HttpServerExchange exchange, Uri uri) {
+    private Route checked(Call call, HttpServerExchange exchange, List<String> path, @Nullable Route route) {
         if (inFlight.closing()) {
             throw Problem.CLOSING.refuse("this node is shutting down: use another one");
         }
-        List<String> path =
-                uri.path().isEmpty() && PageRoutes.isWanted(call.header("Accept"), call.header("User-Agent"))
-                        ? PageRoutes.PATH
-                        : uri.path();
-        browsers.check(exchange, path, call.isSecure() || !call.visitor().free());
+        if (route == null || !route.has(Route.Trait.CROSS_SITE)) {
+            browsers.check(
+                    exchange,
+                    route != null && route.has(Route.Trait.UNSAFE_GET),
+                    call.isSecure() || !call.visitor().free());
+        }
         checkEncoding(exchange, Headers.CONTENT_ENCODING, "identity");
         checkEncoding(exchange, Headers.TRANSFER_ENCODING, "chunked");
-        return routes.find(exchange.getRequestMethod().toString(), path);
+        if (route == null) {
+            throw routes.noRoute(path);
+        }
+        return route;
     }
 
     /** Receivers would get encoded bodies as they are, without the header that says how to decode them. */

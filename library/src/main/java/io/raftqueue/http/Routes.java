@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -13,18 +14,19 @@ import org.jspecify.annotations.Nullable;
 final class Routes {
     private static final String ANY = "{}";
 
-    /**
-     * One method of one path.
-     *
-     * @param bodyLimit in bytes
-     */
-    record Route(Call.Handler handler, int bodyLimit, Need need) {}
-
-    private record Place(List<String> pattern, Map<String, Route> methods) {}
+    private record Place(List<String> pattern, Map<String, Route> methods) {
+        Set<String> listedMethods() {
+            var listed = new TreeSet<>(methods.keySet());
+            listed.removeIf(
+                    method -> Objects.requireNonNull(methods.get(method)).has(Route.Trait.UNLISTED));
+            return listed;
+        }
+    }
 
     private final int bodyLimit;
     private final Map<List<String>, Place> literal = new HashMap<>();
     private final List<Place> withAny = new ArrayList<>();
+    private List<String> homePage = List.of();
 
     Routes(int bodyLimit) {
         this.bodyLimit = bodyLimit;
@@ -35,31 +37,8 @@ final class Routes {
         return bodyLimit;
     }
 
-    /** Adds a route for GET, and for HEAD, which has the same answer without the body. */
-    void read(String path, Call.Handler handler) {
-        on("GET", path, handler);
-        on("HEAD", path, handler);
-    }
-
-    void on(String method, String path, Call.Handler handler) {
-        on(method, path, bodyLimit, handler);
-    }
-
-    void on(String method, String path, int limit, Call.Handler handler) {
-        numbered(method, path, limit, call -> {
-            NumberedRequest.refuse(call);
-            return handler.handle(call);
-        });
-    }
-
-    /** Adds a route whose handler applies a {@link NumberedRequest} once. All others refuse such a request. */
-    void numbered(String method, String path, Call.Handler handler) {
-        numbered(method, path, bodyLimit, handler);
-    }
-
-    void numbered(String method, String path, int limit, Call.Handler handler) {
-        List<String> pattern =
-                path.equals("/") ? List.of() : List.of(path.substring(1).split("/"));
+    void add(String method, String path, Route route) {
+        List<String> pattern = segments(path);
         Place place = literal.get(pattern);
         if (place == null) {
             place = new Place(pattern, new LinkedHashMap<>());
@@ -68,33 +47,46 @@ final class Routes {
                 withAny.add(place);
             }
         }
-        place.methods().put(method, new Route(handler, limit, Need.of(method, path)));
+        if (place.methods().putIfAbsent(method, route) != null) {
+            throw new IllegalStateException(method + " " + path + " is registered twice");
+        }
     }
 
-    /** For tests: the methods of each path. */
+    /** Serves this path to browsers that ask for {@code /}. */
+    void homePage(String path) {
+        homePage = segments(path);
+    }
+
+    List<String> homePage() {
+        return homePage;
+    }
+
+    private static List<String> segments(String path) {
+        return path.equals("/") ? List.of() : List.of(path.substring(1).split("/"));
+    }
+
+    /** For tests: the listed methods of each path. */
     Map<String, Set<String>> served() {
         var served = new HashMap<String, Set<String>>();
-        literal.forEach((pattern, place) ->
-                served.put("/" + String.join("/", pattern), place.methods().keySet()));
+        literal.forEach((pattern, place) -> served.put("/" + String.join("/", pattern), place.listedMethods()));
         return served;
     }
 
-    /** The route of a request. Throws a refusal with 404 or 405 if there is none. */
+    /** Returns the route of a request, or null if there is none. */
+    @Nullable
     Route find(String method, List<String> path) {
         Place place = place(path);
+        return place == null ? null : place.methods().get(method);
+    }
+
+    /** Returns the 404 or 405 for a request that has no route. */
+    Problem.Refusal noRoute(List<String> path) {
+        Place place = place(path);
         if (place == null) {
-            throw Problem.NOT_FOUND.refuse("nothing is served at this path; GET / has a list");
+            return Problem.NOT_FOUND.refuse("nothing is served at this path; GET / has a list");
         }
-        // HAProxy asks so, unless told otherwise, whether a server is up.
-        boolean check = method.equals("OPTIONS") && path.isEmpty();
-        Route route = place.methods().get(check ? "GET" : method);
-        if (check && route != null) {
-            return new Route(route.handler(), route.bodyLimit(), Need.of(method, "/"));
-        } else if (route == null) {
-            String allowed = String.join(", ", new TreeSet<>(place.methods().keySet()));
-            throw Problem.METHOD.refuse("this path takes " + allowed, "Allow", allowed);
-        }
-        return route;
+        String allowed = String.join(", ", place.listedMethods());
+        return Problem.METHOD.refuse("this path takes " + allowed, "Allow", allowed);
     }
 
     private @Nullable Place place(List<String> path) {

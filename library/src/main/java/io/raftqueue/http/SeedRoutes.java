@@ -1,5 +1,10 @@
 package io.raftqueue.http;
 
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+import static io.raftqueue.internal.access.ClientRole.RECEIVE;
+import static io.raftqueue.internal.access.ClientRole.SEND;
+
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
@@ -35,13 +40,15 @@ final class SeedRoutes {
         this.ownUrl = ownUrl;
     }
 
-    void addTo(Routes routes) {
-        routes.numbered("POST", "/send", this::send);
-        routes.on("GET", "/recieve", this::receive);
-        routes.on("GET", "/receive", this::receive);
-        routes.read("/stats", this::stats);
-        routes.on("POST", "/join", this::join);
-        routes.read("/", this::front);
+    void addTo(RestRoutes routes) {
+        routes.numbered("POST", "/send", Need.onQueue(SEND, QUEUE), this::send);
+        routes.on("GET", "/recieve", Need.onQueue(RECEIVE, QUEUE), this::receive, Route.Trait.UNSAFE_GET);
+        routes.on("GET", "/receive", Need.onQueue(RECEIVE, QUEUE), this::receive, Route.Trait.UNSAFE_GET);
+        routes.read("/stats", Need.onAllQueues(BROWSE), this::stats, Route.Trait.ALWAYS_ADMITTED);
+        routes.on("POST", "/join", Need.onAllQueues(ADMIN), this::join);
+        routes.read("/", Need.onAllQueues(BROWSE), this::front);
+        // HAProxy's default health check.
+        routes.on("OPTIONS", "/", Need.PUBLIC, this::front, Route.Trait.UNLISTED);
     }
 
     private CompletableFuture<Answer> send(Call call) {
@@ -81,7 +88,7 @@ final class SeedRoutes {
     }
 
     private static Answer data(EncodedMessage message, AnswerMemory memory) {
-        var out = new AnswerBytes(memory);
+        var out = new AnswerBytes(memory::take);
         out.write("{\"Data\":");
         if (MessageJson.Form.of(message.contentType(), message.payload()) == MessageJson.Form.JSON) {
             Json.compact(OddJson.mended(message.payload()), out::write);

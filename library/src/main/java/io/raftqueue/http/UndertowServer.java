@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +19,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
@@ -47,7 +49,7 @@ record UndertowServer(
         String address,
         Guard guard,
         AtomicBoolean closed) {
-    private static final Logger LOG = LoggerFactory.getLogger(HttpAdapter.class);
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
 
     private static final int IO_THREADS = 2;
     private static final int WORKER_THREADS = 4;
@@ -84,7 +86,8 @@ record UndertowServer(
             InetSocketAddress socketAddress,
             Limits limits,
             Set<String> names,
-            Guard guard) {
+            Guard guard,
+            List<Protocol> protocols) {
         XnioWorker worker = null;
         try {
             worker = newWorker();
@@ -103,28 +106,21 @@ record UndertowServer(
 
             var inFlight = new InFlight(limits);
             var routes = new Routes(limits.bodyBytes());
-            new SeedRoutes(
-                            node,
-                            guard,
-                            call -> (call.isSecure() ? "https://" : "http://")
-                                    + (listen.host().isEmpty() ? call.reachedAt() : address))
-                    .addTo(routes);
-            new OperatorRoutes(node, inFlight, guard).addTo(routes);
-            new QueueRoutes(node, worker).addTo(routes);
-            new ClientRoute(node, guard).addTo(routes);
-            var recent = new Recent(node, System::nanoTime);
-            new PageRoutes(new Overview(node, recent)).addTo(routes);
+            XnioIoThread thread = worker.getIoThread();
+            XnioWorker blocking = worker;
+            var rounds = new ArrayList<XnioExecutor.Key>();
+            Protocol.Scheduler scheduler = (seconds, task) ->
+                    rounds.add(thread.executeAtInterval(() -> unlessClosed(blocking, task), seconds, TimeUnit.SECONDS));
+            Function<Call, String> baseUrl = call ->
+                    (call.isSecure() ? "https://" : "http://") + (listen.host().isEmpty() ? call.reachedAt() : address);
+            var context = new Protocol.Context(routes, inFlight, guard, blocking, baseUrl, scheduler);
+            protocols.forEach(protocol -> protocol.install(context));
             var known = new HashSet<>(names);
             known.add(listen.host());
             listener.setRootHandler(new Router(routes, inFlight, connections, new Browsers(known), guard));
-            XnioIoThread thread = worker.getIoThread();
-            XnioWorker files = worker;
-            List<XnioExecutor.Key> rounds = List.of(
-                    inFlight.begin(thread),
-                    thread.executeAtInterval(connections::forgetClosed, 1, TimeUnit.SECONDS),
-                    thread.executeAtInterval(() -> unlessClosed(files, () -> guard.look(node)), 1, TimeUnit.SECONDS),
-                    thread.executeAtInterval(
-                            () -> unlessClosed(files, recent::look), Recent.SECONDS_BETWEEN, TimeUnit.SECONDS));
+            rounds.add(inFlight.begin(thread));
+            rounds.add(thread.executeAtInterval(connections::forgetClosed, 1, TimeUnit.SECONDS));
+            scheduler.every(1, () -> guard.look(node));
             acceptor.resumeAccepts();
             return new UndertowServer(
                     worker, rounds, acceptor, listener, buffers, https, inFlight, address, guard, new AtomicBoolean());

@@ -57,7 +57,7 @@ record Visitor(@Nullable Client client, boolean free, String flaw) {
     /** Throws a refusal with 401 or 403 if he may not make this request. */
     void check(Need need, Uri uri) {
         ClientRole role = need.role();
-        if (!need.ofKnown() || free) {
+        if (!need.requiresToken() || free) {
             return;
         }
         if (client == null) {
@@ -69,10 +69,10 @@ record Visitor(@Nullable Client client, boolean free, String flaw) {
         if (role == null) {
             return;
         }
-        switch (need.of()) {
+        switch (need.scope()) {
             case ANY_CLIENT -> {}
             case QUEUE_IN_PATH -> check(role, uri.path().get(1));
-            case QUEUE_OF_COMMENTS -> check(role, SeedRoutes.QUEUE);
+            case NAMED_QUEUE -> check(role, need.queue());
             case SOME_QUEUE -> {
                 if (!client.maySomewhere(role)) {
                     throw forbidden(role, "some queue");

@@ -34,6 +34,48 @@ import org.junit.jupiter.api.io.TempDir;
 /** Who may do what over HTTP, with an access file. */
 @Timeout(120)
 class AccessTest {
+    /** The role that each route must require, written down independently of where the routes declare it. */
+    private static final List<String> ROLES = List.of(
+            "anybody GET     /livez",
+            "anybody GET     /readyz", // the reasons only with a token
+            "anybody GET     /openapi.json",
+            "anybody OPTIONS /", // how HAProxy looks whether a server is up
+            "browse  GET     /",
+            "anybody GET     /page", // which asks for a token itself
+            "anybody GET     /page/{}",
+            "browse  GET     /overview",
+            "browse  GET     /stats",
+            "browse  GET     /metrics",
+            "browse  GET     /members",
+            "browse  GET     /members/{}",
+            "browse  GET     /queues",
+            "browse  GET     /queues/{}",
+            "browse  GET     /queues/{}/messages",
+            "send    POST    /send",
+            "send    POST    /queues/{}/messages",
+            "send    POST    /queues/{}/messages:batch",
+            "receive GET     /recieve",
+            "receive GET     /receive",
+            "receive POST    /queues/{}/receive",
+            "receive POST    /queues/{}/lease",
+            "receive POST    /queues/{}/deliveries/{}/ack", // and send for each queue to which it sends
+            "receive POST    /queues/{}/deliveries/{}/nack",
+            "receive POST    /queues/{}/deliveries/{}/release",
+            "receive POST    /queues/{}/deliveries/{}/reject",
+            "receive POST    /queues/{}/deliveries/{}/extend",
+            "receive POST    /queues/{}/deliveries:ack",
+            "admin   POST    /queues/{}/messages:requeue",
+            "admin   DELETE  /queues/{}/messages/{}",
+            "admin   DELETE  /queues/{}/messages",
+            "admin   PUT     /queues/{}",
+            "admin   DELETE  /queues/{}",
+            "admin   POST    /join",
+            "admin   DELETE  /members/{}",
+            "admin   POST    /members/{}/lead",
+            "admin   POST    /snapshot",
+            "admin   GET     /backup",
+            "client  POST    /client"); // each command in it needs its own role
+
     private final RaftNode node = RaftNode.temporary();
     private final RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
     private Path file;
@@ -69,6 +111,15 @@ class AccessTest {
                 http.address(), line + " HTTP/1.1", all, body == null ? null : body.getBytes(StandardCharsets.UTF_8));
     }
 
+    private static TreeMap<String, String> roles() {
+        var roles = new TreeMap<String, String>();
+        for (String row : ROLES) {
+            String[] cells = row.split(" +", -1);
+            roles.put(cells[1] + " " + cells[2], cells[0]);
+        }
+        return roles;
+    }
+
     /** Each row of the table, with the token of each role and without one. What is let in may fail otherwise. */
     @Test
     void everyRouteAsksForItsRole() throws IOException {
@@ -77,13 +128,14 @@ class AccessTest {
             tokens.put(role, token(role.word() + "er", role.word()));
         }
         serve();
-        for (var row : new TreeMap<>(Need.rows()).entrySet()) {
+        for (var row : roles().entrySet()) {
             String line = row.getKey().replaceFirst("/queues/\\{}", "/queues/q").replace("{}", "none");
             String body = line.startsWith("GET") ? null : "";
-            ClientRole needed = row.getValue().role();
+            String word = row.getValue();
+            ClientRole needed = word.equals("anybody") || word.equals("client") ? null : ClientRole.parse(word);
             assertThat(request(null, line, body).status() == 401)
                     .as("%s without a token", line)
-                    .isEqualTo(row.getValue().ofKnown());
+                    .isEqualTo(!word.equals("anybody"));
             for (ClientRole role : ClientRole.values()) {
                 boolean may = needed == null || role == needed || role == ClientRole.ADMIN;
                 assertThat(request(tokens.get(role), line, body).status() != 403)
@@ -96,16 +148,11 @@ class AccessTest {
     @Test
     void everyRowIsServed() {
         serve();
-        var routes = new Routes(1);
-        new SeedRoutes(node, new Guard(null, null, false), call -> "").addTo(routes);
-        new OperatorRoutes(node, null, null).addTo(routes);
-        new QueueRoutes(node, Runnable::run).addTo(routes);
-        new ClientRoute(node, new Guard(null, null, false)).addTo(routes);
-        new PageRoutes(new Overview(node, new Recent(node, System::nanoTime))).addTo(routes);
+        Routes routes = RestApiRoutes.of(node);
         var served = new ArrayList<>(List.of("OPTIONS /"));
         routes.served().forEach((path, methods) -> methods.forEach(method -> served.add(method + " " + path)));
         served.removeIf(line -> line.startsWith("HEAD"));
-        assertThat(served).containsExactlyInAnyOrderElementsOf(Need.rows().keySet());
+        assertThat(served).containsExactlyInAnyOrderElementsOf(roles().keySet());
     }
 
     @Test

@@ -132,8 +132,11 @@ class ErrorTableTest {
 
     /** As the table writes it. */
     private static String problem(Answer answer) throws IOException {
-        String type =
-                new ObjectMapper().readTree(answer.body().get(0)).path("type").asText();
+        String type = new ObjectMapper()
+                .readTree(
+                        ProblemJson.FORMAT.format(answer.error(), answer).body().get(0))
+                .path("type")
+                .asText();
         return answer.status() + " " + type.substring(type.lastIndexOf(':') + 1);
     }
 }

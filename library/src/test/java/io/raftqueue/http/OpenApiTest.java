@@ -57,12 +57,7 @@ class OpenApiTest {
 
     @Test
     void everyPathAndMethodIsDescribed() {
-        var routes = new Routes(1);
-        new SeedRoutes(lone.node, new Guard(null, null, false), call -> "").addTo(routes);
-        new OperatorRoutes(lone.node, null, null).addTo(routes);
-        new QueueRoutes(lone.node, Runnable::run).addTo(routes);
-        new ClientRoute(lone.node, new Guard(null, null, false)).addTo(routes);
-        new PageRoutes(new Overview(lone.node, new Recent(lone.node, System::nanoTime))).addTo(routes);
+        Routes routes = RestApiRoutes.of(lone.node);
         Map<String, Set<String>> served = new HashMap<>();
         routes.served().forEach((path, methods) -> {
             Set<String> described = new TreeSet<>(methods);

@@ -42,8 +42,14 @@ class RequestBodyTest {
     private UndertowServer serve(RaftNode served) {
         HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.TO_LISTEN_ANYWHERE);
         Limits limits = Limits.usual(Limits.DEFAULT_BODY_BYTES);
-        var started =
-                UndertowServer.start(served, listen, listen.resolve(), limits, Set.of(), new Guard(null, null, false));
+        var started = UndertowServer.start(
+                served,
+                listen,
+                listen.resolve(),
+                limits,
+                Set.of(),
+                new Guard(null, null, false),
+                List.of(new RestApi(served)));
         HttpHandler router = started.listener().getRootHandler();
         started.listener().setRootHandler(exchange -> {
             connections.add((HttpServerConnection) exchange.getConnection());

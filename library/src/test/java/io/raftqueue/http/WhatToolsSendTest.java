@@ -74,13 +74,10 @@ class WhatToolsSendTest {
     }
 
     private List<String> routes() {
-        var routes = new Routes(1);
-        new SeedRoutes(node, new Guard(null, null, false), call -> "").addTo(routes);
-        new OperatorRoutes(node, null, null).addTo(routes);
-        new QueueRoutes(node, Runnable::run).addTo(routes);
-        new PageRoutes(new Overview(node, new Recent(node, System::nanoTime))).addTo(routes);
+        Routes routes = RestApiRoutes.of(node);
         var lines = new TreeSet<String>();
         routes.served().forEach((path, methods) -> methods.forEach(method -> lines.add(method + " " + path)));
+        lines.remove("POST /client"); // only the Java client speaks its binary protocol
         return List.copyOf(lines);
     }
 

@@ -1,0 +1,26 @@
+package io.raftqueue.http;
+
+import java.util.Set;
+
+/**
+ * One method of one path, with everything that the server has to know about it.
+ *
+ * @param bodyLimit in bytes
+ */
+record Route(Call.Handler handler, Need need, ErrorFormat errorFormat, int bodyLimit, Set<Trait> traits) {
+    /** Exceptions to how the server treats a request. */
+    enum Trait {
+        /** Served even when the server is overloaded, because monitoring depends on it. */
+        ALWAYS_ADMITTED,
+        /** Static content that pages of other sites may link to. */
+        CROSS_SITE,
+        /** A GET that changes state, which any web page could trigger with an image or a link. */
+        UNSAFE_GET,
+        /** Omitted from the {@code Allow} header and the API description. */
+        UNLISTED
+    }
+
+    boolean has(Trait trait) {
+        return traits.contains(trait);
+    }
+}
