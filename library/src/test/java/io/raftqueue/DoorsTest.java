@@ -68,14 +68,14 @@ class DoorsTest {
     @Test
     void httpOffersWhatTheApiOffers() {
         assertThat(missing(
-                        "io.raftqueue.http",
+                        "io.raftqueue.internal.http",
                         RaftNode.class,
                         RaftQueue.class,
                         DeadLetters.class,
                         Delivery.class,
                         SendOptions.class,
                         QueueStats.class))
-                .as("what HTTP does not offer: give it a route in QueueRoutes, DeliveryRoutes or OperatorRoutes,"
+                .as("what HTTP does not offer: give it a route in QueueRoutes, DeliveryRoutes or AdminRoutes,"
                         + " or say why not")
                 .containsExactlyInAnyOrderElementsOf(names(FOR_JAVA_ONLY, NOT_BY_HTTP));
     }
@@ -113,7 +113,7 @@ class DoorsTest {
                 .map(method -> name(method.getDeclaringClass().getSimpleName(), method.getName()))
                 .collect(Collectors.toCollection(TreeSet::new));
         RoomsTest.CLASSES.stream()
-                .filter(type -> type.getPackageName().equals(room))
+                .filter(type -> type.getPackageName().startsWith(room))
                 .flatMap(type -> Stream.concat(
                         type.getMethodCallsFromSelf().stream(), type.getMethodReferencesFromSelf().stream()))
                 .map(call -> name(call.getTargetOwner().getSimpleName(), call.getName()))

@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RoomsTest {
     private static final String API = "io.raftqueue";
     private static final String INNER = "io.raftqueue.internal.";
+    private static final String HTTP = INNER + "http";
 
     private static final String[] DETERMINISTIC = {INNER + "wire..", INNER + "queue..", INNER + "consensus.."};
 
@@ -137,17 +139,52 @@ class RoomsTest {
                         "io.raftqueue.http..",
                         API,
                         "io.raftqueue.codec..",
+                        HTTP + "..",
+                        INNER + "access..",
                         INNER + "spi..",
+                        INNER + "text..",
+                        INNER + "tls.."),
+                room(HTTP, API, INNER + "spi..", INNER + "text.."),
+                room(
+                        HTTP + ".json..",
+                        API,
+                        HTTP,
+                        "io.raftqueue.codec..",
+                        INNER + "settings..",
+                        INNER + "text..",
+                        "com.fasterxml.jackson.."),
+                room(HTTP + ".auth..", API, HTTP, INNER + "access..", INNER + "tls..", "io.undertow.."),
+                room(
+                        HTTP + ".monitoring..",
+                        API,
+                        HTTP,
+                        HTTP + ".auth..",
+                        HTTP + ".json..",
+                        INNER + "access..",
+                        INNER + "text.."),
+                room(
+                        HTTP + ".server..",
+                        API,
+                        HTTP,
+                        HTTP + ".auth..",
+                        HTTP + ".json..",
                         INNER + "heap..",
                         INNER + "text..",
-                        INNER + "settings..",
-                        INNER + "access..",
-                        INNER + "remote..",
                         INNER + "tls..",
                         "io.undertow..",
                         "org.xnio..",
-                        "com.fasterxml.jackson..",
-                        "org.slf4j.."));
+                        "org.slf4j.."),
+                room(
+                        HTTP + ".routes..",
+                        API,
+                        HTTP + "..",
+                        "io.raftqueue.codec..",
+                        INNER + "access..",
+                        INNER + "remote..",
+                        INNER + "settings..",
+                        INNER + "spi..",
+                        INNER + "text..",
+                        "com.fasterxml.jackson.."));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -177,6 +214,14 @@ class RoomsTest {
                 .dependOnClassesThat(resideInAPackage("io.raftqueue..")
                         .and(DescribedPredicate.not(resideInAPackage(API)))
                         .and(DescribedPredicate.not(resideInAnyPackage("io.raftqueue.codec..", INNER + "text.."))))
+                .check(CLASSES);
+    }
+
+    @Test
+    void theHttpPackagesHaveNoCycles() {
+        slices().matching("io.raftqueue.internal.http.(*)..")
+                .should()
+                .beFreeOfCycles()
                 .check(CLASSES);
     }
 

@@ -1,6 +1,7 @@
 package io.raftqueue.http;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.server.UndertowServer;
 
 /**
  * Serves a node's queues over HTTP: {@code /queues} for all of them, {@code /send} and {@code /recieve} (or

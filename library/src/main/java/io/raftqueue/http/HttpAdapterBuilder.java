@@ -3,6 +3,10 @@ package io.raftqueue.http;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.access.CurrentAccess;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.routes.RestApi;
+import io.raftqueue.internal.http.server.Limits;
+import io.raftqueue.internal.http.server.UndertowServer;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
@@ -185,7 +189,7 @@ public final class HttpAdapterBuilder {
                 socketAddress,
                 tuning.apply(limits),
                 names == null ? Set.of() : names,
-                new Guard(clients, ownTls == null ? members : own, own != null),
+                new AccessControl(clients, ownTls == null ? members : own, own != null),
                 List.of(new RestApi(node))));
     }
 }

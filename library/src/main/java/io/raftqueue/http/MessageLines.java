@@ -5,6 +5,9 @@ import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.ResponseBuffer;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MessageJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Locale;
@@ -42,7 +45,7 @@ public final class MessageLines {
         if (status.error() != null) {
             Json.quote(more.append(",\"error\":"), status.error());
         }
-        var line = new AnswerBytes(bytes -> {});
+        var line = new ResponseBuffer(bytes -> {});
         line.write("{\"queue\":" + Json.quote(stored.queue()) + ",\"state\":\"" + lower(status.state()) + "\",");
         MessageJson.append(
                 line,

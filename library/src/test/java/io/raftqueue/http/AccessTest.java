@@ -9,6 +9,8 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.access.CurrentAccess;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.server.Routes;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -328,7 +330,7 @@ class AccessTest {
     void aDiskThatHangsHoldsUpOneThreadAlone() throws Exception {
         serve();
         Path pipe = Files.createFile(file.resolveSibling("pipe"));
-        var guard = new Guard(new CurrentAccess(pipe), null, false);
+        var guard = new AccessControl(new CurrentAccess(pipe), null, false);
         Files.delete(pipe);
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();

@@ -18,6 +18,9 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.pages.Page;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -118,7 +121,7 @@ class ErrorTableTest {
     @Test
     void everyAnswerIsThere() throws IOException {
         for (Problem problem : Problem.values()) {
-            Answer answer = problem.answer("");
+            Response answer = problem.answer("");
             String written = problem(answer);
             List<Row> own = rows.stream()
                     .filter(row -> row.problems().contains(written))
@@ -131,7 +134,7 @@ class ErrorTableTest {
     }
 
     /** As the table writes it. */
-    private static String problem(Answer answer) throws IOException {
+    private static String problem(Response answer) throws IOException {
         String type = new ObjectMapper()
                 .readTree(
                         ProblemJson.FORMAT.format(answer.error(), answer).body().get(0))

@@ -7,6 +7,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.http.server.Limits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

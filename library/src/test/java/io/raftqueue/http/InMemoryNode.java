@@ -50,7 +50,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A node without a cluster, for what a real one does not do on command: fail in a chosen way, or say nothing. */
-final class InMemoryNode implements RaftNode {
+public final class InMemoryNode implements RaftNode {
     /** Not the common pool: from JDK 25 on, its only thread on two cores may be the one that closes. */
     private static final Executor THREADS = task -> new Thread(task, "in-memory").start();
 
@@ -75,15 +75,15 @@ final class InMemoryNode implements RaftNode {
         QueueSettings settings = QueueSettings.DEFAULTS;
     }
 
-    static NodeStatus status(Role role, String leader, List<String> notReady) {
+    public static NodeStatus status(Role role, String leader, List<String> notReady) {
         return status(role, leader, notReady, false);
     }
 
-    static NodeStatus status(Role role, String leader, List<String> notReady, boolean removed) {
+    public static NodeStatus status(Role role, String leader, List<String> notReady, boolean removed) {
         return status(role, leader, notReady, removed, true, "");
     }
 
-    static NodeStatus status(
+    public static NodeStatus status(
             Role role,
             String leader,
             List<String> notReady,
@@ -139,7 +139,7 @@ final class InMemoryNode implements RaftNode {
     }
 
     /** From now on takes are under way, until the future returned is done. */
-    synchronized CompletableFuture<Void> holdTakes() {
+    public synchronized CompletableFuture<Void> holdTakes() {
         return holdTakesAfter(0);
     }
 

@@ -7,6 +7,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
+import io.raftqueue.internal.http.routes.CommentRoutes;
 import io.raftqueue.internal.node.LoneNode;
 import io.raftqueue.internal.queue.Result;
 import java.io.IOException;
@@ -138,7 +139,7 @@ class NumberedRequestTest {
                             .status())
                     .isEqualTo(201);
         }
-        assertThat(lone.node.queue(SeedRoutes.QUEUE, String.class).size()).isEqualTo(1);
+        assertThat(lone.node.queue(CommentRoutes.QUEUE, String.class).size()).isEqualTo(1);
     }
 
     /** Whoever numbers a request will repeat it. */

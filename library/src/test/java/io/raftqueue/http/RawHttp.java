@@ -11,16 +11,16 @@ import java.util.List;
 import java.util.Locale;
 
 /** HTTP by hand over a socket: what a well-behaved client library does not let a test say. */
-final class RawHttp implements AutoCloseable {
+public final class RawHttp implements AutoCloseable {
     /** Below TLS, if there is some: closing it is what happens when a client is killed. */
     final Socket raw = new Socket();
 
-    final Socket socket;
+    public final Socket socket;
     private final InputStream in;
 
     /** An answer, its head as it stood. */
-    record Answer(int status, List<String> head, byte[] body) {
-        String text() {
+    public record Answer(int status, List<String> head, byte[] body) {
+        public String text() {
             return new String(body, StandardCharsets.UTF_8);
         }
 
@@ -33,7 +33,7 @@ final class RawHttp implements AutoCloseable {
         }
     }
 
-    RawHttp(String address) throws IOException {
+    public RawHttp(String address) throws IOException {
         int colon = address.lastIndexOf(':');
         String host = colon == 0 ? "localhost" : address.substring(0, colon);
         int port = Integer.parseInt(address.substring(colon + 1));
@@ -45,13 +45,14 @@ final class RawHttp implements AutoCloseable {
     }
 
     /** One request such as {@code GET /path} on a connection of its own, with a text or none. */
-    static Answer once(String address, String request, String body) throws IOException {
+    public static Answer once(String address, String request, String body) throws IOException {
         return once(
                 address, request + " HTTP/1.1", List.of(), body == null ? null : body.getBytes(StandardCharsets.UTF_8));
     }
 
     /** One request on a connection of its own; the head is made from the lines, {@code Host} is added. */
-    static Answer once(String address, String requestLine, List<String> headers, byte[] body) throws IOException {
+    public static Answer once(String address, String requestLine, List<String> headers, byte[] body)
+            throws IOException {
         try (var http = new RawHttp(address)) {
             var head = new StringBuilder(requestLine).append("\r\n");
             if (headers.stream().noneMatch(h -> h.toLowerCase(Locale.ROOT).startsWith("host:"))) {
@@ -72,21 +73,21 @@ final class RawHttp implements AutoCloseable {
         }
     }
 
-    void write(String text) throws IOException {
+    public void write(String text) throws IOException {
         write(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    void write(byte[] bytes) throws IOException {
+    public void write(byte[] bytes) throws IOException {
         socket.getOutputStream().write(bytes);
         socket.getOutputStream().flush();
     }
 
-    Answer read() throws IOException {
+    public Answer read() throws IOException {
         return read(false);
     }
 
     /** The next answer; null when the connection ended instead. */
-    Answer read(boolean headOnly) throws IOException {
+    public Answer read(boolean headOnly) throws IOException {
         var head = new ByteArrayOutputStream();
         while (!endsHead(head.toByteArray())) {
             int b = in.read();

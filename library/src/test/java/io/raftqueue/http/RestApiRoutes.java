@@ -1,6 +1,10 @@
 package io.raftqueue.http;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.routes.RestApi;
+import io.raftqueue.internal.http.server.Protocol;
+import io.raftqueue.internal.http.server.Routes;
 
 /** The routes that a server registers, without a server. */
 final class RestApiRoutes {
@@ -8,7 +12,7 @@ final class RestApiRoutes {
 
     static Routes of(RaftNode node) {
         var routes = new Routes(1);
-        var guard = new Guard(null, null, false);
+        var guard = new AccessControl(null, null, false);
         new RestApi(node)
                 .install(new Protocol.Context(routes, null, guard, Runnable::run, call -> "", (seconds, task) -> {}));
         return routes;

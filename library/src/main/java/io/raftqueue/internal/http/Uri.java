@@ -1,0 +1,153 @@
+package io.raftqueue.internal.http;
+
+import io.raftqueue.internal.text.TimeText;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Path and query of a request, decoded strictly.
+ *
+ * @param path the segments; {@code /} has none
+ */
+public record Uri(List<String> path, List<Parameter> query) {
+    private static final int LONGEST_QUOTE = 60;
+
+    record Parameter(String name, String value) {}
+
+    public static Uri parse(String rawPath, String rawQuery) {
+        var path = new ArrayList<String>();
+        if (rawPath.length() > 1) {
+            for (String segment : rawPath.substring(1).split("/", -1)) {
+                path.add(decode(segment, "the path"));
+            }
+        }
+        var query = new ArrayList<Parameter>();
+        for (String pair : rawQuery.isEmpty() ? new String[0] : rawQuery.split("&", -1)) {
+            int equals = pair.indexOf('=');
+            String name = equals < 0 ? pair : pair.substring(0, equals);
+            if (!pair.isEmpty()) {
+                query.add(new Parameter(
+                        decode(name.replace('+', ' '), "the query"),
+                        equals < 0 ? "" : decode(pair.substring(equals + 1).replace('+', ' '), "the query")));
+            }
+        }
+        return new Uri(path, query);
+    }
+
+    private static String decode(String text, String where) {
+        if (text.indexOf('%') < 0) {
+            return text;
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(text.length() * 3);
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c != '%') {
+                bytes.put(String.valueOf(c).getBytes(StandardCharsets.UTF_8));
+                continue;
+            }
+            int high = i + 2 < text.length() ? hex(text.charAt(i + 1)) : -1;
+            int low = i + 2 < text.length() ? hex(text.charAt(i + 2)) : -1;
+            if (high < 0 || low < 0) {
+                throw Problem.MALFORMED.refuse(where + " has a % that is not followed by two hex digits");
+            }
+            bytes.put((byte) (high << 4 | low));
+            i += 2;
+        }
+        try {
+            return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
+        } catch (CharacterCodingException e) {
+            throw Problem.MALFORMED.refuse(where + " is not UTF-8 after decoding its %");
+        }
+    }
+
+    private static int hex(char c) {
+        return c < 128 ? Character.digit(c, 16) : -1;
+    }
+
+    /** The value of a parameter, or null. Throws if it is given twice. */
+    @Nullable
+    public String parameter(String name) {
+        String found = null;
+        for (Parameter parameter : query) {
+            if (parameter.name().equals(name)) {
+                if (found != null) {
+                    throw Problem.MALFORMED.refuse(name + " is given twice");
+                }
+                found = parameter.value();
+            }
+        }
+        return found;
+    }
+
+    /** Throws for any other parameter, so that a misspelt one does not go unnoticed. */
+    public void allowOnly(SortedSet<String> names) {
+        for (Parameter parameter : query) {
+            if (!names.contains(parameter.name())) {
+                throw Problem.MALFORMED.refuse("parameter " + shortened(parameter.name())
+                        + " is not known here; known: " + String.join(", ", names));
+            }
+        }
+    }
+
+    /** A duration such as {@code 500ms}, {@code 30s}, {@code 5m}, {@code 1h}. */
+    public Duration duration(String name, Duration least, Duration most, Duration unset) {
+        String given = parameter(name);
+        if (given == null) {
+            return unset;
+        }
+        Duration value = TimeText.parse(given);
+        if (value == null || value.compareTo(least) < 0 || value.compareTo(most) > 0) {
+            throw Problem.MALFORMED.refuse(
+                    name + " is " + shortened(given) + ": it is a number and a unit (ms, s, m, h, d), "
+                            + TimeText.of(least.toMillis()) + " to " + TimeText.of(most.toMillis()) + ", such as 2s");
+        }
+        return value;
+    }
+
+    public int number(String name, int least, int most, int unset) {
+        String given = parameter(name);
+        if (given == null) {
+            return unset;
+        }
+        if (!given.matches("[0-9]{1,9}") || Integer.parseInt(given) < least || Integer.parseInt(given) > most) {
+            throw Problem.MALFORMED.refuse(
+                    name + " is " + shortened(given) + ": it is a whole number from " + least + " to " + most);
+        }
+        return Integer.parseInt(given);
+    }
+
+    public long id(String name) {
+        String given = parameter(name);
+        return given == null ? 0 : id(name, given);
+    }
+
+    public static long id(String name, String given) {
+        if (!given.matches("[1-9][0-9]{0,17}")) {
+            throw Problem.MALFORMED.refuse(
+                    name + " is " + shortened(given) + ": the id of a message is a whole number from 1 on");
+        }
+        return Long.parseLong(given);
+    }
+
+    public boolean flag(String name) {
+        String given = parameter(name);
+        if (given == null || given.equals("false")) {
+            return false;
+        }
+        if (!given.equals("true")) {
+            throw Problem.MALFORMED.refuse(name + " is " + shortened(given) + ": it is true or false");
+        }
+        return true;
+    }
+
+    /** Input of a client in quotes, shortened for an error message. */
+    public static String shortened(String given) {
+        return "\"" + (given.length() > LONGEST_QUOTE ? given.substring(0, LONGEST_QUOTE) + "…" : given) + "\"";
+    }
+}

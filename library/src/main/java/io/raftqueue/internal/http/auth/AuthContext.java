@@ -1,0 +1,33 @@
+package io.raftqueue.internal.http.auth;
+
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Uri;
+import org.jspecify.annotations.Nullable;
+
+/** The part of a request that {@link AccessControl} reads and updates. */
+public interface AuthContext {
+    Uri uri();
+
+    /** Returns the first value of a header, or null. */
+    @Nullable
+    String header(String name);
+
+    byte[] body();
+
+    /** Returns the client's IP address. */
+    String peer();
+
+    /** Whether the request arrived over TLS. */
+    boolean isSecure();
+
+    Principal principal();
+
+    /** Sets who makes the request: before the handler runs, and again when the access file changes. */
+    void principal(Principal principal);
+
+    /** Returns what the request's route requires. */
+    Permission permission();
+
+    /** Ends the request's wait, because its permission was revoked. Work that is under way is completed. */
+    void refused(Problem.Refusal refusal);
+}

@@ -1,0 +1,31 @@
+package io.raftqueue.internal.http.auth;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** Lets one event a second through from each source. Remembers the sources of the last second, but no more than 1,000. */
+final class LogThrottle {
+    private static final int MOST = 1_000;
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Map<String, Long> last = new LinkedHashMap<>() {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
+            return size() > MOST;
+        }
+    };
+
+    synchronized boolean isOver(String source) {
+        long now = System.nanoTime();
+        Long before = last.get(source);
+        if (before != null && now - before < PAUSE_NANOS) {
+            return false;
+        }
+        last.remove(source); // so that it becomes the youngest
+        last.put(source, now);
+        return true;
+    }
+}

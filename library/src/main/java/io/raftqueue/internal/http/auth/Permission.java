@@ -1,0 +1,52 @@
+package io.raftqueue.internal.http.auth;
+
+import io.raftqueue.internal.access.ClientRole;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a client must be allowed to do to use a route. Checked only if the server has an access file.
+ *
+ * @param role null if no particular role is required
+ * @param queue the queue of {@link Scope#NAMED_QUEUE}, otherwise empty
+ */
+public record Permission(@Nullable ClientRole role, Scope scope, String queue) {
+    /** The queues for which the role is required. */
+    enum Scope {
+        /** Any valid token is enough: the handler checks the roles. */
+        ANY_CLIENT,
+        /** All queues, because the request is about the node as a whole. */
+        ALL_QUEUES,
+        /** At least one queue: the response omits the others. */
+        SOME_QUEUE,
+        /** The queue named by the second segment of the path. */
+        QUEUE_IN_PATH,
+        /** One fixed queue. */
+        NAMED_QUEUE
+    }
+
+    /** No token is required. */
+    public static final Permission PUBLIC = new Permission(null, Scope.ALL_QUEUES, "");
+
+    /** A valid token is required. For routes whose body decides which roles and queues are involved. */
+    public static final Permission AUTHENTICATED = new Permission(null, Scope.ANY_CLIENT, "");
+
+    public static Permission onAllQueues(ClientRole role) {
+        return new Permission(role, Scope.ALL_QUEUES, "");
+    }
+
+    public static Permission onSomeQueue(ClientRole role) {
+        return new Permission(role, Scope.SOME_QUEUE, "");
+    }
+
+    public static Permission onQueueInPath(ClientRole role) {
+        return new Permission(role, Scope.QUEUE_IN_PATH, "");
+    }
+
+    public static Permission onQueue(ClientRole role, String queue) {
+        return new Permission(role, Scope.NAMED_QUEUE, queue);
+    }
+
+    boolean requiresToken() {
+        return role != null || scope == Scope.ANY_CLIENT;
+    }
+}

@@ -1,0 +1,220 @@
+package io.raftqueue.internal.http.json;
+
+import com.fasterxml.jackson.core.JsonParser;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.ResponseBuffer;
+import io.raftqueue.internal.http.Uri;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The JSON of messages under {@code /queues}. */
+public final class MessageJson {
+    static final String FORM = "application/x-www-form-urlencoded";
+    private static final int MOST_ELEMENTS = 100_000;
+
+    /** A multiple of three, so that only the end has padding. */
+    private static final int BASE64_STEP = 3 << 10;
+
+    /** The header that has the group of a message: see {@link io.raftqueue.Message}. */
+    private static final String GROUP = ":group";
+
+    public static final String OCTETS = "application/octet-stream";
+
+    /** How an answer shows a payload. */
+    public enum Form {
+        JSON,
+        TEXT,
+        BYTES;
+
+        public static Form of(String contentType, byte[] payload) {
+            if (isJson(contentType) && Json.isReadable(payload)) {
+                return JSON;
+            }
+            return isText(contentType) && Json.isUtf8(payload) ? TEXT : BYTES;
+        }
+    }
+
+    private MessageJson() {}
+
+    /**
+     * The answer {@code {"messages":[…]}}.
+     *
+     * @param more fields of each message, each with a comma before it
+     * @param reserve is told the size of each allocation beforehand
+     */
+    public static Response list(List<EncodedMessage> messages, IntFunction<String> more, LongConsumer reserve) {
+        var out = new ResponseBuffer(reserve);
+        out.write("{\"messages\":[");
+        for (int i = 0; i < messages.size(); i++) {
+            out.write(i == 0 ? "{" : ",{");
+            append(out, messages.get(i), more.apply(i));
+        }
+        out.write("]}\n");
+        return Response.json(out).with("Cache-Control", "no-store");
+    }
+
+    public static long bytes(List<EncodedMessage> messages) {
+        return messages.stream().mapToLong(each -> each.payload().length).sum();
+    }
+
+    /** Writes the fields of a message, and the end of the object. */
+    public static void append(ResponseBuffer out, EncodedMessage message, String more) {
+        out.write("\"id\":\"" + message.id() + "\",\"sentAt\":\"" + message.sentAt() + "\",\"contentType\":"
+                + Json.quote(message.contentType()));
+        if (message.key() != null) {
+            out.write(",\"key\":" + Json.quote(message.key()));
+        }
+        var given = new TreeMap<>(message.headers());
+        String group = given.remove(GROUP);
+        if (group != null) {
+            out.write(",\"group\":" + Json.quote(group));
+        }
+        if (!given.isEmpty()) {
+            var headers = new StringBuilder();
+            given.forEach((name, value) -> {
+                Json.quote(headers.append(headers.isEmpty() ? "" : ","), name).append(':');
+                Json.quote(headers, value);
+            });
+            out.write(",\"headers\":{" + headers + "}");
+        }
+        byte[] payload = message.payload();
+        Form form = Form.of(message.contentType(), payload);
+        out.write(form == Form.BYTES ? ",\"payloadBase64\":" : ",\"payload\":");
+        switch (form) {
+            case JSON -> {
+                byte[] mended = JsonSanitizer.mended(payload);
+                Json.compact(mended, out::write);
+                if (mended != payload) { // who needs every character has the bytes, too
+                    out.write(",\"payloadBase64\":");
+                    base64(payload, out);
+                }
+            }
+            case TEXT -> Json.quote(payload, out);
+            case BYTES -> base64(payload, out);
+        }
+        out.write(more + "}");
+    }
+
+    public static void base64(byte[] bytes, ResponseBuffer out) {
+        out.write('"');
+        for (int from = 0; from < bytes.length; from += BASE64_STEP) {
+            byte[] some = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + BASE64_STEP));
+            out.write(Base64.getEncoder().encode(some));
+        }
+        out.write('"');
+    }
+
+    public static boolean isJson(String contentType) {
+        String type = withoutParameters(contentType);
+        return type.equals(Response.JSON) || type.endsWith("+json");
+    }
+
+    private static boolean isText(String contentType) {
+        // Text in other charsets is shown as Base64.
+        String lower = contentType.toLowerCase(Locale.ROOT);
+        return lower.startsWith("text/")
+                && (!lower.contains("charset=") || lower.contains("utf-8") || lower.contains("us-ascii"));
+    }
+
+    private static String withoutParameters(String contentType) {
+        int semicolon = contentType.indexOf(';');
+        return (semicolon < 0 ? contentType : contentType.substring(0, semicolon))
+                .trim()
+                .toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * The content type of a body. It is guessed if the request has none, if it has the default of {@code curl -d}, or a
+     * range such as {@code *}{@code /*}, which tells nobody what it is.
+     */
+    public static String contentType(@Nullable String given, byte[] body) {
+        if (given != null
+                && !withoutParameters(given).equals(FORM)
+                && !withoutParameters(given).endsWith("/*")) {
+            return given;
+        }
+        if (Json.isJson(body)) {
+            return Response.JSON;
+        }
+        return Json.isUtf8(body) ? Response.TEXT : OCTETS;
+    }
+
+    /** The elements of a JSON array, compact; null when it is none. Throws if there are too many for a batch. */
+    public static @Nullable List<byte[]> elements(byte[] body) {
+        byte[] json = Json.compact(body);
+        return json == null || json[0] != '[' ? null : parts(json);
+    }
+
+    /** The members of a JSON object, compact and in order. */
+    public static Map<String, byte[]> members(byte[] body) throws IOException {
+        byte[] json = Json.compact(body);
+        if (json == null) {
+            throw new IOException(Json.oddity(body));
+        }
+        return membersOfCompact(json);
+    }
+
+    /** The members of JSON that was read before, and is compact. */
+    public static Map<String, byte[]> membersOfCompact(byte[] json) throws IOException {
+        if (json[0] != '{') {
+            throw new IOException("it is no JSON object");
+        }
+        Map<String, byte[]> members = new LinkedHashMap<>();
+        for (byte[] part : parts(json)) {
+            int value = JsonSplitter.endOfString(part, 0) + 2;
+            String name = name(part, 0);
+            if (members.put(name, Arrays.copyOfRange(part, value, part.length)) != null) {
+                throw new IOException(Uri.shortened(name) + " is there twice");
+            }
+        }
+        return members;
+    }
+
+    /** The name of the member that begins there. */
+    public static String name(byte[] json, int begin) throws IOException {
+        return text(Arrays.copyOfRange(json, begin, JsonSplitter.endOfString(json, begin) + 1));
+    }
+
+    /** The text of a JSON string that was read before. A parser for each one would take most of the time of a large batch. */
+    public static String text(byte[] string) throws IOException {
+        for (byte b : string) {
+            if (b == '\\') {
+                try (JsonParser parser = Json.parser(string)) {
+                    parser.nextToken();
+                    return parser.getText();
+                }
+            }
+        }
+        return new String(string, 1, string.length - 2, StandardCharsets.UTF_8);
+    }
+
+    private static List<byte[]> parts(byte[] json) {
+        var parts = new ArrayList<byte[]>();
+        for (var next = new JsonSplitter(json, 1); next.next(); ) {
+            checkNumber(parts.size());
+            parts.add(Arrays.copyOfRange(json, next.begin, next.end));
+        }
+        return parts;
+    }
+
+    /** @param before how many parts there are before this one */
+    public static void checkNumber(int before) {
+        if (before == MOST_ELEMENTS) {
+            throw Problem.TOO_LARGE.refuse(
+                    "the batch has more than " + MOST_ELEMENTS + " messages; none was stored: send it in parts");
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.raftqueue.internal.http.json;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.raftqueue.QueueSettings;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.settings.QueueSetting;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+
+/** The settings of a queue as JSON. Limits are whole numbers, times are strings such as {@code "30s"}. */
+public final class SettingsJson {
+    private SettingsJson() {}
+
+    public static StringBuilder write(StringBuilder json, QueueSettings settings) {
+        char before = '{';
+        for (QueueSetting setting : QueueSetting.ALL) {
+            String text = setting.text(settings);
+            json.append(before).append('"').append(setting.name()).append("\":");
+            json.append(isText(setting) ? "\"" + text + "\"" : text);
+            before = ',';
+        }
+        return json.append('}');
+    }
+
+    /** Reads a change of some settings. Others stay; an empty body changes none. */
+    public static UnaryOperator<QueueSettings> read(byte[] body) throws IOException {
+        Map<QueueSetting, Long> changes = new LinkedHashMap<>();
+        if (body.length > 0) {
+            Json.object(body, (name, value) -> {
+                QueueSetting setting = QueueSetting.named(name);
+                if (changes.put(setting, value(setting, value)) != null) {
+                    throw new IOException(name + " is there twice");
+                }
+            });
+        }
+        return QueueSetting.change(changes);
+    }
+
+    private static long value(QueueSetting setting, JsonParser value) throws IOException {
+        if (value.currentToken() == JsonToken.VALUE_STRING && !isText(setting)) {
+            throw new IllegalArgumentException(setting.name() + " is the text " + Uri.shortened(value.getText())
+                    + ": it is " + setting.kind().written + ", without quotes");
+        }
+        return setting.read(value.getText());
+    }
+
+    /** Whether the value has quotes: limits and flags have none. */
+    private static boolean isText(QueueSetting setting) {
+        return setting.kind() == QueueSetting.Kind.TIME;
+    }
+}

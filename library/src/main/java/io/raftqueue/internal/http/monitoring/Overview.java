@@ -1,0 +1,108 @@
+package io.raftqueue.internal.http.monitoring;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.Principal;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MemberJson;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** All that people watch, in one answer: what is wrong, the members, and the figures of all queues. */
+public record Overview(RaftNode node, StatsHistory recent) {
+    public Response answer(Uri uri, Principal principal) {
+        uri.allowOnly(new TreeSet<>(List.of("queue", "recent")));
+        String one = uri.parameter("queue");
+        NodeStatus status = node.status();
+        List<QueueStats> queues = node.queues().stream()
+                .filter(queue -> one == null || one.equals(queue.name()))
+                .filter(queue -> principal.may(ClientRole.BROWSE, queue.name()))
+                .toList();
+        boolean whole = principal.mayEverywhere(ClientRole.BROWSE);
+        String everywhere = roles(principal::mayEverywhere);
+        var json = new StringBuilder("{\"node\":").append(Json.quote(status.id()));
+        json.append(",\"ready\":").append(status.ready());
+        json.append(",\"client\":").append(Json.quote(principal.name()));
+        json.append(",\"may\":").append(everywhere);
+        StatsHistory.Sample now = recent.sample(queues);
+        json.append(",\"now\":").append(json(whole ? now : now.withoutCommits()));
+        if (uri.flag("recent")) {
+            List<StatsHistory.Sample> samples =
+                    one != null && !queues.isEmpty() ? recent.samples(one) : whole ? recent.samples() : List.of();
+            json.append(",\"recent\":").append(list(samples.stream().map(Overview::json)));
+        }
+        var issues = new ArrayList<HealthIssue>();
+        if (whole) {
+            nodes(json, status);
+            issues.addAll(NodeHealth.of(status));
+        }
+        // Without a leader nobody can take anything: that is no news of each queue.
+        issues.addAll(QueueHealth.of(queues, status.leaderId() == null ? queue -> Duration.ZERO : recent::stillFor));
+        json.append(",\"troubles\":").append(list(issues.stream().map(Overview::json)));
+        json.append(",\"queues\":")
+                .append(list(queues.stream()
+                        .map(queue -> json(queue, roles(role -> principal.may(role, queue.name())), everywhere))));
+        return Response.json(200, json.append('}')).with("Cache-Control", "no-store");
+    }
+
+    private static void nodes(StringBuilder json, NodeStatus status) {
+        String release = Overview.class.getPackage().getImplementationVersion();
+        json.append(",\"release\":").append(release == null ? "null" : Json.quote(release));
+        json.append(",\"cluster\":").append(status.clusterId() == null ? "null" : Json.quote(status.clusterId()));
+        json.append(",\"leader\":").append(status.leaderId() == null ? "null" : Json.quote(status.leaderId()));
+        json.append(",\"members\":").append(list(status.members().stream().map(MemberJson::of)));
+        String full = status.stats().getOrDefault("disks_nearly_full", "");
+        json.append(",\"disksNearlyFull\":")
+                .append(list(Stream.of(full.split(", "))
+                        .filter(name -> !name.isEmpty())
+                        .map(Json::quote)));
+        json.append(",\"figures\":{")
+                .append(status.figures().entrySet().stream()
+                        .filter(figure -> Double.isFinite(figure.getValue()))
+                        .map(figure -> Json.quote(figure.getKey()) + ":" + figure.getValue())
+                        .collect(Collectors.joining(",")))
+                .append('}');
+    }
+
+    private interface May {
+        boolean does(ClientRole role);
+    }
+
+    private static String roles(May may) {
+        return list(Arrays.stream(ClientRole.values()).filter(may::does).map(role -> Json.quote(role.word())));
+    }
+
+    private static String list(Stream<String> elements) {
+        return elements.collect(Collectors.joining(",", "[", "]"));
+    }
+
+    private static String json(StatsHistory.Sample sample) {
+        return "{\"at\":" + sample.at() + ",\"sent\":" + sample.sent() + ",\"done\":" + sample.done() + ",\"ready\":"
+                + sample.waiting() + ",\"commits\":" + sample.commits() + ",\"commitSeconds\":"
+                + sample.commitSeconds() + "}";
+    }
+
+    private static String json(HealthIssue issue) {
+        return "{\"kind\":" + Json.quote(issue.kind()) + ",\"grave\":" + issue.grave() + ",\"what\":"
+                + Json.quote(issue.what()) + ",\"cure\":" + Json.quote(issue.cure()) + ",\"queues\":"
+                + list(issue.queues().stream().map(Json::quote)) + "}";
+    }
+
+    /** @param may left out if it is the same as for all queues */
+    private static String json(QueueStats queue, String may, String everywhere) {
+        return "{\"name\":" + Json.quote(queue.name()) + ",\"ready\":" + queue.depth() + ",\"leased\":"
+                + queue.leased() + ",\"delayed\":" + queue.delayed() + ",\"dead\":" + queue.dead() + ",\"bytes\":"
+                + queue.bytes() + ",\"oldestAge\":\"" + queue.oldestAgeMillis() + "ms\",\"sent\":" + queue.sent()
+                + ",\"done\":" + (queue.acked() + queue.taken()) + ",\"full\":" + QueueHealth.isFull(queue)
+                + ",\"paused\":" + queue.settings().paused() + (may.equals(everywhere) ? "" : ",\"may\":" + may) + "}";
+    }
+}

@@ -1,0 +1,122 @@
+package io.raftqueue.internal.http.monitoring;
+
+import io.raftqueue.QueueStats;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/** What is wrong with queues, in words. However many queues have the same trouble, it takes one line. */
+final class QueueHealth {
+    /** So many are named, those with the most messages first. */
+    private static final int NAMED = 3;
+
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    private QueueHealth() {}
+
+    /**
+     * The gravest first.
+     *
+     * @param stillFor how long a queue has given out no message
+     */
+    static List<HealthIssue> of(List<QueueStats> queues, Function<QueueStats, Duration> stillFor) {
+        var found = new ArrayList<HealthIssue>();
+        var full = Concerned.of(queues.stream().filter(QueueHealth::isFull).toList(), QueueStats::depth);
+        if (full.any()) {
+            found.add(full.issue(
+                    "queue-full",
+                    true,
+                    full.names() + full.are() + " full: sends are refused",
+                    "Receive messages, or raise maxMessages or maxBytes."));
+        }
+        var untouched = Concerned.of(
+                queues.stream()
+                        .filter(queue -> isUntouched(queue, stillFor.apply(queue)))
+                        .toList(),
+                QueueStats::depth);
+        if (untouched.any()) {
+            found.add(untouched.issue(
+                    "nobody-takes",
+                    false,
+                    "Nobody takes from " + untouched.names() + ": " + untouched.count("message") + " waiting",
+                    "Look whether the workers run."));
+        }
+        var dead =
+                Concerned.of(queues.stream().filter(queue -> queue.dead() > 0).toList(), QueueStats::dead);
+        if (dead.any()) {
+            found.add(dead.issue(
+                    "dead-letters",
+                    false,
+                    dead.count("dead letter") + " in " + dead.names(),
+                    "Look why they failed, then requeue or delete them."));
+        }
+        var paused = Concerned.of(
+                queues.stream().filter(queue -> queue.settings().paused()).toList(), QueueStats::depth);
+        if (paused.any()) {
+            found.add(paused.issue(
+                    "paused",
+                    false,
+                    paused.names() + paused.are() + " paused: " + paused.count("message") + " waiting",
+                    "Resume when the workers may go on."));
+        }
+        return found;
+    }
+
+    /** Whether sends are refused because of a limit. */
+    static boolean isFull(QueueStats queue) {
+        long most = queue.settings().maxMessages();
+        long mostBytes = queue.settings().maxBytes();
+        return (most > 0 && queue.depth() + queue.leased() + queue.delayed() >= most)
+                || (mostBytes > 0 && queue.bytes() >= mostBytes);
+    }
+
+    private static boolean isUntouched(QueueStats queue, Duration stillFor) {
+        return queue.depth() > queue.blocked()
+                && queue.leased() == 0
+                && !queue.settings().paused()
+                && queue.oldestAgeMillis() > LONG.toMillis()
+                && stillFor.compareTo(LONG) > 0;
+    }
+
+    /**
+     * The queues that have the same trouble.
+     *
+     * @param messages how many messages are concerned
+     */
+    private record Concerned(List<String> first, int more, long messages) {
+        static Concerned of(List<QueueStats> queues, ToLongFunction<QueueStats> messages) {
+            return new Concerned(
+                    queues.stream()
+                            .sorted(Comparator.comparingLong(messages).reversed())
+                            .limit(NAMED)
+                            .map(QueueStats::name)
+                            .toList(),
+                    Math.max(0, queues.size() - NAMED),
+                    queues.stream().mapToLong(messages).sum());
+        }
+
+        boolean any() {
+            return !first.isEmpty();
+        }
+
+        String names() {
+            return String.join(", ", first) + (more == 0 ? "" : " and " + more + " more");
+        }
+
+        String are() {
+            return first.size() == 1 ? " is" : " are";
+        }
+
+        String count(String what) {
+            return String.format(Locale.ROOT, "%,d %s%s", messages, what, messages == 1 ? "" : "s");
+        }
+
+        HealthIssue issue(String kind, boolean grave, String what, String cure) {
+            return new HealthIssue(kind, grave, what, cure, first);
+        }
+    }
+}

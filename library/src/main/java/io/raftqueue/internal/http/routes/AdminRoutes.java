@@ -1,0 +1,156 @@
+package io.raftqueue.internal.http.routes;
+
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+
+import io.raftqueue.MemberStatus;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MemberJson;
+import io.raftqueue.internal.http.monitoring.PrometheusExporter;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.http.server.InFlightRequests;
+import io.raftqueue.internal.http.server.Route;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Requests for operators and their tools: members, liveness, readiness, metrics, snapshot. */
+record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl accessControl) {
+    private static final Duration SNAPSHOT_DEADLINE = Duration.ofMinutes(5);
+    private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
+
+    void addTo(RestRoutes routes) {
+        routes.read("/members", Permission.onAllQueues(BROWSE), this::members);
+        routes.read("/members/{}", Permission.onAllQueues(BROWSE), this::member);
+        routes.on("DELETE", "/members/{}", Permission.onAllQueues(ADMIN), this::remove);
+        routes.on("POST", "/members/{}/lead", Permission.onAllQueues(ADMIN), this::lead);
+        routes.read("/livez", Permission.PUBLIC, call -> now(Response.text(200, "ok\n")), Route.Trait.ALWAYS_ADMITTED);
+        routes.read("/readyz", Permission.PUBLIC, this::readyz, Route.Trait.ALWAYS_ADMITTED);
+        routes.read("/metrics", Permission.onAllQueues(BROWSE), this::metrics, Route.Trait.ALWAYS_ADMITTED);
+        routes.on("POST", "/snapshot", Permission.onAllQueues(ADMIN), this::snapshot);
+        routes.on("GET", "/backup", Permission.onAllQueues(ADMIN), new BackupRoute(node)::begin);
+        routes.read("/openapi.json", Permission.PUBLIC, call -> now(Response.of(200, Response.JSON, description())));
+    }
+
+    private static byte[] description() {
+        try (InputStream file = AdminRoutes.class.getResourceAsStream("/io/raftqueue/http/openapi.json")) {
+            return Objects.requireNonNull(file, "openapi.json is missing in the jar")
+                    .readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private CompletableFuture<Response> members(Call call) {
+        NodeStatus status = node.status();
+        var json = new StringBuilder("{\"cluster\":").append(nullable(status.clusterId()));
+        json.append(",\"leader\":").append(nullable(status.leaderId()));
+        json.append(",\"term\":").append(status.term()).append(",\"members\":[");
+        json.append(status.members().stream().map(MemberJson::of).collect(Collectors.joining(",")));
+        return now(Response.json(200, json.append("]}")).with("Cache-Control", "no-store"));
+    }
+
+    private CompletableFuture<Response> member(Call call) {
+        String id = call.uri().path().get(1);
+        for (MemberStatus member : node.status().members()) {
+            if (member.id().equals(id)) {
+                return now(Response.json(200, MemberJson.of(member)).with("Cache-Control", "no-store"));
+            }
+        }
+        throw Problem.NOT_FOUND.refuse("there is no member " + Uri.shortened(id));
+    }
+
+    private static String nullable(@Nullable String text) {
+        return text == null ? "null" : Json.quote(text);
+    }
+
+    private CompletableFuture<Response> remove(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "force");
+        boolean force = call.uri().flag("force");
+        return node.remove(call.uri().path().get(1), force, timeout).thenApply(nothing -> Response.empty(204));
+    }
+
+    private CompletableFuture<Response> lead(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        return node.lead(call.uri().path().get(1), timeout).thenApply(nothing -> Response.empty(204));
+    }
+
+    private CompletableFuture<Response> readyz(Call call) {
+        NodeStatus status = node.status();
+        Response answer = readiness(status);
+        if (!call.principal().seesDetails()) {
+            answer = Response.text(answer.status(), answer.status() == 200 ? "ready\n" : "not ready\n")
+                    .with("Cache-Control", "no-store");
+        }
+        // A new node has no token yet. It joins there, by its certificate.
+        for (MemberStatus member : status.members()) {
+            if (member.self()) {
+                answer = answer.with("Raft-Address", member.raftAddress());
+            }
+        }
+        return now(answer);
+    }
+
+    /**
+     * One line for each check, with the reason if it failed. The status is 200 while only sends are refused: a load
+     * balancer that took all nodes away would stop the receives too, which make room for sends.
+     */
+    private static Response readiness(NodeStatus status) {
+        var lines = new StringBuilder();
+        check(lines, "node", !status.failed(), status.lastError() == null ? "failed" : status.lastError());
+        check(
+                lines,
+                "member",
+                status.clusterId() != null && !status.removed(),
+                status.removed() ? "was removed" : "belongs to no cluster yet");
+        check(lines, "leader", status.leaderId() != null, "none is known");
+        for (String reason : status.notReady()) {
+            check(lines, "ready", false, reason);
+        }
+        if (status.ready()) {
+            check(lines, "ready", true, "");
+        }
+        if (!status.sendsRefused().isEmpty()) {
+            lines.append("[!] sends are refused, receives go on: ")
+                    .append(status.sendsRefused())
+                    .append('\n');
+        }
+        return Response.text(status.ready() && !status.failed() ? 200 : 503, lines)
+                .with("Cache-Control", "no-store");
+    }
+
+    private static void check(StringBuilder lines, String name, boolean good, String reason) {
+        lines.append(good ? "[+] " : "[-] ")
+                .append(name)
+                .append(good ? " ok" : ": " + reason.replace('\n', ' '))
+                .append('\n');
+    }
+
+    private CompletableFuture<Response> metrics(Call call) {
+        String text = new PrometheusExporter(
+                        node.status(), node.queues(), inFlight.answers(), accessControl.unprepared())
+                .text();
+        return now(Response.of(200, PROMETHEUS, text.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
+    }
+
+    private CompletableFuture<Response> snapshot(Call call) {
+        call.within(SNAPSHOT_DEADLINE);
+        return node.snapshot().thenApply(nothing -> Response.empty(204));
+    }
+
+    private static CompletableFuture<Response> now(Response answer) {
+        return CompletableFuture.completedFuture(answer);
+    }
+}

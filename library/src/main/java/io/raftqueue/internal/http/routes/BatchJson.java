@@ -1,0 +1,127 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonSplitter;
+import io.raftqueue.internal.http.json.MessageJson;
+import java.io.IOException;
+import java.util.AbstractCollection;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+
+/**
+ * The messages of a batch: an array of payloads, or an object with an array of messages:
+ * {@code {"messages":[{"payload":…,"key":"A-1","group":"c42","delay":"5s","ttl":"1h","headers":{"source":"shop"}}]}}.
+ *
+ * <p>Each is read when its turn comes, because all of them together would take many times the memory of the body.
+ */
+final class BatchJson extends AbstractCollection<EncodedMessage> {
+    private static final String NAME = "messages";
+
+    /** Compact, with something behind its end. */
+    private final byte[] json;
+
+    /** Where the first element is. */
+    private final int from;
+
+    private final boolean ofPayloads;
+    private final int size;
+    private SendOptions options = SendOptions.none();
+
+    private BatchJson(byte[] json, int from, boolean ofPayloads) {
+        this.json = json;
+        this.from = from;
+        this.ofPayloads = ofPayloads;
+        int count = 0;
+        for (var parts = new JsonSplitter(json, from); parts.next(); count++) {
+            MessageJson.checkNumber(count);
+        }
+        this.size = count;
+    }
+
+    /** @param body is overwritten */
+    static BatchJson of(byte[] body) {
+        try {
+            if (!Json.isJson(body)) {
+                throw new IOException(Json.oddity(body));
+            }
+            Json.compactInPlace(body);
+            return body[0] == '[' ? new BatchJson(body, 1, true) : new BatchJson(body, elements(body), false);
+        } catch (IOException e) {
+            throw refusal(e);
+        }
+    }
+
+    private static int elements(byte[] json) throws IOException {
+        var members = new JsonSplitter(json, 1);
+        if (json[0] == '{' && members.next()) {
+            int value = JsonSplitter.endOfString(json, members.begin) + 2;
+            boolean named = MessageJson.name(json, members.begin).equals(NAME);
+            if (named && json[value] == '[' && !members.next()) {
+                return value + 1;
+            }
+        }
+        throw new IOException("it is no object with an array \"" + NAME + "\" and nothing else");
+    }
+
+    private static Problem.Refusal refusal(IOException e) {
+        return SendJson.refusal(NAME, e);
+    }
+
+    /** The options of the message that was read last. */
+    SendOptions options() {
+        return options;
+    }
+
+    /** How it was understood. */
+    ReadAsHeader readAs() {
+        var first = new JsonSplitter(json, from);
+        return !ofPayloads
+                ? ReadAsHeader.messages()
+                : ReadAsHeader.payloads(first.next() ? Arrays.copyOfRange(json, first.begin, first.end) : null);
+    }
+
+    @Override
+    public int size() {
+        return size;
+    }
+
+    @Override
+    public Iterator<EncodedMessage> iterator() {
+        var parts = new JsonSplitter(json, from);
+        return new Iterator<>() {
+            private int read;
+
+            @Override
+            public boolean hasNext() {
+                return read < size;
+            }
+
+            @Override
+            public EncodedMessage next() {
+                if (!parts.next()) {
+                    throw new NoSuchElementException();
+                }
+                read++;
+                return message(read, Arrays.copyOfRange(json, parts.begin, parts.end));
+            }
+        };
+    }
+
+    private EncodedMessage message(int number, byte[] element) {
+        if (ofPayloads) {
+            return SendJson.message(element, Response.JSON);
+        }
+        try {
+            SendJson.Sending sending = SendJson.sending(number, element, false);
+            options = sending.options();
+            return sending.message();
+        } catch (IOException e) {
+            throw refusal(e);
+        }
+    }
+}

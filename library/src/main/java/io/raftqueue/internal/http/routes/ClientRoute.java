@@ -1,0 +1,70 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.spi.NodeInternals;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** {@code POST /client}: all that {@link io.raftqueue.RaftQueueClient} asks for. */
+record ClientRoute(RaftNode node, AccessControl accessControl) {
+    private static final int MOST_BYTES = 32 << 20;
+    private static final Duration USUAL = Duration.ofSeconds(15);
+    private static final Duration LONGEST_WAIT = Duration.ofSeconds(75);
+
+    /** The messages, and the answer that has them. */
+    private static final int COPIES = 2;
+
+    private static final String BYTES = "application/octet-stream";
+
+    void addTo(RestRoutes routes) {
+        // Each command in the body needs its own role.
+        routes.on("POST", "/client", Permission.AUTHENTICATED, Math.max(MOST_BYTES, routes.bodyLimit()), this::answer);
+    }
+
+    private CompletableFuture<Response> answer(Call call) {
+        ClientService service = NodeInternals.of(node).clientService();
+        if (service == null) {
+            throw Problem.NOT_FOUND.refuse("this node serves no clients of the library");
+        }
+        ClientRequest request = ClientRequest.decode(call.takeBody());
+        boolean waits = request instanceof ClientRequest.Await;
+        if (waits) {
+            call.waits();
+        }
+        call.within(waits ? LONGEST_WAIT : USUAL);
+        // While nothing is applied: an answer must not be refused later.
+        call.responseMemory().expect(COPIES * service.likelyBytes(request));
+        List<String> ofOperators = ClientService.ofOperators(request);
+        CompletableFuture<byte[]> answer =
+                service.answer(request, (role, queue) -> call.principal().may(role, queue));
+        if (waits) {
+            Runnable end = () -> answer.cancel(false);
+            call.whenHungUp(true, end);
+            call.whenClosing(end);
+            call.whenRefused(refusal -> end.run());
+        }
+        return answer.handle((bytes, failure) -> {
+            if (failure != null && isCancelled(failure)) {
+                throw Problem.CLOSING.refuse("the wait was ended: ask another node");
+            } else if (failure != null) {
+                throw new CompletionException(failure);
+            }
+            ofOperators.forEach(what -> accessControl.did(call, what));
+            return Response.of(200, BYTES, bytes);
+        });
+    }
+
+    private static boolean isCancelled(Throwable failure) {
+        return failure instanceof CancellationException || failure.getCause() instanceof CancellationException;
+    }
+}

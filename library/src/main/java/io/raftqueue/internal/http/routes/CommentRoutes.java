@@ -1,0 +1,203 @@
+package io.raftqueue.internal.http.routes;
+
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+import static io.raftqueue.internal.access.ClientRole.RECEIVE;
+import static io.raftqueue.internal.access.ClientRole.SEND;
+
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.TakenMessages;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.ResponseBuffer;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.Comment;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonSanitizer;
+import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.http.server.ResponseMemory;
+import io.raftqueue.internal.http.server.Route;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.Name;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** {@code /send}, {@code /recieve} (also as {@code /receive}), {@code /stats}, {@code /join}, and {@code GET /}. */
+public final class CommentRoutes {
+    /** The queue of the comments. */
+    public static final String QUEUE = "default";
+
+    private static final Response EMPTY_QUEUE =
+            Response.json(200, "{\"Data\":{}}").with("Cache-Control", "no-store");
+
+    private final RaftNode node;
+    private final RaftQueue<EncodedMessage> queue;
+    private final AccessControl accessControl;
+    private final Function<Call, String> ownUrl;
+
+    CommentRoutes(RaftNode node, AccessControl accessControl, Function<Call, String> ownUrl) {
+        this.node = node;
+        this.accessControl = accessControl;
+        this.queue = node.queue(QUEUE, PayloadCodec.raw());
+        this.ownUrl = ownUrl;
+    }
+
+    void addTo(RestRoutes routes) {
+        routes.numbered("POST", "/send", Permission.onQueue(SEND, QUEUE), this::send);
+        routes.on("GET", "/recieve", Permission.onQueue(RECEIVE, QUEUE), this::receive, Route.Trait.UNSAFE_GET);
+        routes.on("GET", "/receive", Permission.onQueue(RECEIVE, QUEUE), this::receive, Route.Trait.UNSAFE_GET);
+        routes.read("/stats", Permission.onAllQueues(BROWSE), this::stats, Route.Trait.ALWAYS_ADMITTED);
+        routes.on("POST", "/join", Permission.onAllQueues(ADMIN), this::join);
+        routes.read("/", Permission.onAllQueues(BROWSE), this::front);
+        // HAProxy's default health check.
+        routes.on("OPTIONS", "/", Permission.PUBLIC, this::front, Route.Trait.UNLISTED);
+    }
+
+    private CompletableFuture<Response> send(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        Unsupported.refuseIdempotencyKey(call);
+        Comment comment;
+        try {
+            comment = Comment.parse(call.body());
+        } catch (IOException e) {
+            throw Problem.MALFORMED.refuse("the body is no comment: " + Json.complaint(e));
+        }
+        return NumberedRequest.of(call, node, queue.withTimeout(timeout))
+                .sendAsync(SendJson.message(comment.toJson(), Response.JSON))
+                .thenApply(id -> ReadAsHeader.comment(comment.dropped())
+                        .on(Response.empty(201).with("Message-Id", Long.toString(id))));
+    }
+
+    private CompletableFuture<Response> receive(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "wait");
+        Duration wait = TimeParameters.waiting(call);
+        Unsupported.refuseIdempotencyKey(call);
+        call.within(timeout.plus(wait));
+        return new Receiver<>(
+                        call,
+                        node,
+                        QUEUE,
+                        1,
+                        timeout,
+                        wait,
+                        (queue, max, time) -> queue.pollAsync(max, time),
+                        TakenMessages::putBack)
+                .take(wait)
+                .thenApply(taken -> Receiver.answer(
+                        call,
+                        taken,
+                        messages -> messages.isEmpty() ? EMPTY_QUEUE : data(messages.get(0), call.responseMemory())));
+    }
+
+    private static Response data(EncodedMessage message, ResponseMemory memory) {
+        var out = new ResponseBuffer(memory::take);
+        out.write("{\"Data\":");
+        if (MessageJson.Form.of(message.contentType(), message.payload()) == MessageJson.Form.JSON) {
+            Json.compact(JsonSanitizer.mended(message.payload()), out::write);
+        } else {
+            out.write("{\"contentType\":" + Json.quote(message.contentType()) + ",\"payloadBase64\":");
+            MessageJson.base64(message.payload(), out);
+            out.write("}");
+        }
+        out.write("}\n");
+        return Response.json(out).with("Cache-Control", "no-store").with("Message-Id", Long.toString(message.id()));
+    }
+
+    private CompletableFuture<Response> stats(Call call) {
+        var json = new StringBuilder("{");
+        var stats = new TreeMap<>(node.status().stats());
+        if (accessControl.digest() != null) {
+            stats.put("access_digest", accessControl.digest());
+        }
+        stats.forEach((key, value) -> {
+            Json.quote(json.append(json.length() > 1 ? "," : ""), key).append(':');
+            Json.quote(json, value);
+        });
+        return CompletableFuture.completedFuture(
+                Response.json(200, json.append('}')).with("Cache-Control", "no-store"));
+    }
+
+    private CompletableFuture<Response> join(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        Newcomer newcomer;
+        try {
+            newcomer = newcomer(call.body());
+        } catch (IOException e) {
+            throw Problem.MALFORMED.refuse("the body is not {\"id\":…,\"address\":…}: " + Json.complaint(e));
+        } catch (IllegalArgumentException e) {
+            throw Problem.MALFORMED.refuse(String.valueOf(e.getMessage()));
+        }
+        return node.join(newcomer.id(), newcomer.address(), timeout)
+                .thenApply(outcome -> outcome == JoinOutcome.VOTER
+                        ? Response.empty(201)
+                        : Response.empty(202).with("Location", "/members/" + newcomer.id()));
+    }
+
+    private record Newcomer(String id, String address) {}
+
+    private static Newcomer newcomer(byte[] body) throws IOException {
+        var given = new HashMap<String, String>();
+        Json.object(body, (name, value) -> {
+            boolean known = name.equals("id") || name.equals("address");
+            if (!known || given.containsKey(name)) {
+                throw new IOException("key " + Uri.shortened(name) + (known ? " is there twice" : " is unknown"));
+            }
+            given.put(name, Json.text(name, value));
+        });
+        String id = given.get("id");
+        String address = given.get("address");
+        if (id == null || address == null) {
+            throw new IOException("key " + (id == null ? "id" : "address") + " is missing");
+        }
+        Name.checkedNodeId(id);
+        HostPort.parse("address", address, HostPort.Use.TO_REACH);
+        return new Newcomer(id, address);
+    }
+
+    private CompletableFuture<Response> front(Call call) {
+        if (!call.principal().seesDetails()) {
+            return CompletableFuture.completedFuture(Response.text(200, "ok\n")); // to OPTIONS, as HAProxy asks
+        }
+        NodeStatus status = node.status();
+        String url = ownUrl.apply(call);
+        String curl = "curl" + (call.isSecure() ? " --cacert certs/ca.pem" : "")
+                + (call.principal().free() ? "" : " -H \"Authorization: Bearer $TOKEN\"");
+        String leader = status.leaderId() == null
+                ? "none known"
+                : status.leaderId()
+                        + (status.leaderHttpAddress() == null
+                                        || status.leaderHttpAddress().isEmpty()
+                                ? ""
+                                : " (" + status.leaderHttpAddress() + ")");
+        return CompletableFuture.completedFuture(
+                Response.text(200, """
+                id: %s
+                role: %s
+                leader: %s
+
+                %5$s -X POST -d '{"timestamp": "2022-05-15T17:19:09Z", "author": "John Doe", "content": "This is a sample comment."}' %4$s/send
+                %5$s -X GET %4$s/recieve
+                %5$s -X GET '%4$s/receive?wait=20s'
+                %5$s -X GET %4$s/stats
+                %5$s -X POST -d '{"id": "node04", "address": "localhost:3007"}' %4$s/join
+                %5$s -X GET %4$s/members
+
+                /send takes comments. Any other message: POST %4$s/queues/NAME/messages
+                Messages that failed too often: GET %4$s/queues/NAME/messages?state=dead
+                To deliver one of them again: POST %4$s/queues/NAME/messages:requeue?id=ID
+                All requests: GET %4$s/openapi.json
+                """.formatted(status.id(), status.role().title(), leader, url, curl)));
+    }
+}

@@ -1,0 +1,310 @@
+package io.raftqueue.internal.http.routes;
+
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.RECEIVE;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.raftqueue.ClosedException;
+import io.raftqueue.DeadLetters;
+import io.raftqueue.Deliveries;
+import io.raftqueue.Delivery;
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.Settlement;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.http.server.ResponseMemory;
+import io.raftqueue.internal.text.TimeLimits;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Leases, receipts and dead letters over HTTP. */
+record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
+    private static final int ACK_BYTES = 16 << 20;
+    private static final int MOST_RECEIPTS = 1_000;
+
+    /** How long messages that did not reach their client may wait for a leader to release them: as long as any lease. */
+    private static final Duration RELEASE_TIMEOUT = TimeLimits.LONGEST_LEASE;
+
+    void addTo(RestRoutes routes) {
+        routes.on("POST", "/queues/{}/lease", Permission.onQueueInPath(RECEIVE), this::lease);
+        // The handler also checks the role send for each queue to which the ack sends.
+        routes.numbered(
+                "POST",
+                "/queues/{}/deliveries/{}/ack",
+                Permission.onQueueInPath(RECEIVE),
+                Math.max(ACK_BYTES, routes.bodyLimit()),
+                this::ack);
+        settles(routes, "nack", DeliveryRoutes::nack, "delay", "error");
+        settles(routes, "release", call -> Settlement.release());
+        settles(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
+        settles(routes, "extend", DeliveryRoutes::extend, "lease");
+        routes.numbered("POST", "/queues/{}/deliveries:ack", Permission.onQueueInPath(RECEIVE), this::ackAll);
+        routes.numbered("POST", "/queues/{}/messages:requeue", Permission.onQueueInPath(ADMIN), this::requeue);
+        routes.numbered("DELETE", "/queues/{}/messages/{}", Permission.onQueueInPath(ADMIN), this::delete);
+    }
+
+    private CompletableFuture<Response> lease(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease");
+        Duration lease =
+                call.uri().duration("lease", TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE, Duration.ZERO);
+        return queues.<Deliveries<EncodedMessage>>receive(
+                        call,
+                        timeout,
+                        (queue, max, time) ->
+                                lease.isZero() ? queue.leaseAsync(max, time) : queue.leaseAsync(max, time, lease),
+                        leased -> release(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()),
+                        leased -> leased.all().isEmpty())
+                .thenApply(leased -> leased(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()));
+    }
+
+    private static CompletableFuture<?> release(
+            Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased) {
+        var released = new CompletableFuture<List<String>>();
+        List<String> receipts = leased.stream().map(Delivery::receipt).toList();
+        if (receipts.isEmpty()) {
+            released.complete(receipts);
+        } else {
+            release(call, queue, receipts, released);
+        }
+        return released;
+    }
+
+    /** Tries again while that may help: a full disk or an overload may pass long before the leases do. */
+    private static void release(
+            Call call, RaftQueue<EncodedMessage> queue, List<String> receipts, CompletableFuture<List<String>> done) {
+        var unused = queue.settleAsync(receipts, Settlement.release()).whenComplete((stale, failure) -> {
+            if (failure == null) {
+                done.complete(stale);
+            } else if (mayPass(failure instanceof CompletionException ? failure.getCause() : failure)) {
+                call.later(() -> release(call, queue, receipts, done));
+            } else {
+                done.completeExceptionally(failure);
+            }
+        });
+    }
+
+    private static boolean mayPass(@Nullable Throwable failure) {
+        return failure instanceof RaftQueueException known
+                && known.retry() != RaftQueueException.Retry.USELESS
+                && !(known instanceof ClosedException || known instanceof NodeFailedException);
+    }
+
+    /** Messages that do not reach their client are released, so others can receive them at once. */
+    private static Response leased(Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased) {
+        if (leased.isEmpty()) {
+            return Response.empty(204);
+        }
+        List<EncodedMessage> messages = leased.stream().map(Delivery::payload).toList();
+        return Receiver.answer(call, messages, () -> release(call, queue, leased), all -> {
+            Response answer = MessageJson.list(
+                    all,
+                    at -> ",\"receipt\":\"" + leased.get(at).receipt() + "\",\"deliveryCount\":"
+                            + leased.get(at).deliveryCount(),
+                    call.responseMemory()::take);
+            call.responseMemory().shrinkTo(answer.length());
+            return answer;
+        });
+    }
+
+    /** The body may have messages to send in the same step: {@code {"sends":[{"queue":"mails","payload":"hi"}]}}. */
+    private CompletableFuture<Response> ack(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        if (Json.saysNothing(call.body())) {
+            return settle(call, timeout, Settlement.ack());
+        }
+        List<SendJson.Sending> sendings = SendJson.sends(call.body());
+        sendings.forEach(each -> call.principal().check(ClientRole.SEND, String.valueOf(each.queue())));
+        String receipt = call.uri().path().get(3);
+        return queues.queue(call, timeout)
+                .ackAsync(receipt, sends -> {
+                    for (SendJson.Sending each : sendings) {
+                        sends.send(
+                                node.queue(QueueRoutes.checked(String.valueOf(each.queue())), PayloadCodec.raw()),
+                                each.message(),
+                                each.options());
+                    }
+                })
+                .thenApply(ids -> Response.json(200, QueueRoutes.ids(ids)));
+    }
+
+    private void settles(RestRoutes routes, String verb, Function<Call, Settlement> how, String... parameters) {
+        routes.numbered("POST", "/queues/{}/deliveries/{}/" + verb, Permission.onQueueInPath(RECEIVE), call -> {
+            Duration timeout = TimeParameters.timeout(call, parameters);
+            Unsupported.refuseBody(call);
+            return settle(call, timeout, how.apply(call));
+        });
+    }
+
+    private CompletableFuture<Response> settle(Call call, Duration timeout, Settlement how) {
+        String receipt = call.uri().path().get(3);
+        return queues.queue(call, timeout).settleAsync(List.of(receipt), how).thenApply(stale -> {
+            if (!stale.isEmpty()) {
+                throw Problem.STALE.refuse(
+                        "nothing was done: the message was delivered again, became a dead letter or was"
+                                + " removed in the meantime, or it is of another queue");
+            }
+            return Response.empty(204);
+        });
+    }
+
+    private static Settlement nack(Call call) {
+        Duration delay = call.uri()
+                .duration("delay", Duration.ZERO, TimeLimits.LONGEST_DELAY, TimeLimits.LONGEST_DELAY.plusDays(1));
+        String error = call.uri().parameter("error");
+        return delay.compareTo(TimeLimits.LONGEST_DELAY) > 0 ? Settlement.nack(error) : Settlement.nack(delay, error);
+    }
+
+    private static Settlement extend(Call call) {
+        Duration lease =
+                call.uri().duration("lease", TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE, Duration.ZERO);
+        return lease.isZero() ? new Settlement(Settlement.Kind.EXTEND, null, null) : Settlement.extend(lease);
+    }
+
+    private CompletableFuture<Response> ackAll(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        List<String> receipts;
+        try {
+            receipts = receipts(call.body());
+        } catch (IOException e) {
+            throw Problem.MALFORMED.refuse(
+                    "the body is not a list of receipts, {\"receipts\":[\"…\"]}: " + Json.complaint(e));
+        }
+        return queues.queue(call, timeout)
+                .settleAsync(receipts, Settlement.ack())
+                .thenApply(stale -> {
+                    List<String> acked = new ArrayList<>(receipts);
+                    acked.removeAll(stale);
+                    return Response.json(200, "{\"acked\":" + texts(acked) + ",\"stale\":" + texts(stale) + "}");
+                });
+    }
+
+    private static String texts(List<String> texts) {
+        return "[" + String.join(",", texts.stream().map(Json::quote).toList()) + "]";
+    }
+
+    private static List<String> receipts(byte[] body) throws IOException {
+        List<String> receipts = new ArrayList<>();
+        try (JsonParser parser = Json.parser(body)) {
+            boolean named = parser.nextToken() == JsonToken.START_OBJECT
+                    && parser.nextToken() == JsonToken.FIELD_NAME
+                    && parser.currentName().equals("receipts")
+                    && parser.nextToken() == JsonToken.START_ARRAY;
+            if (!named) {
+                throw new IOException("it has no array \"receipts\"");
+            }
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                if (parser.currentToken() != JsonToken.VALUE_STRING || receipts.size() == MOST_RECEIPTS) {
+                    throw new IOException("it is 1 to " + MOST_RECEIPTS + " strings");
+                }
+                receipts.add(parser.getText());
+            }
+            if (parser.nextToken() != JsonToken.END_OBJECT || receipts.isEmpty()) {
+                throw new IOException(receipts.isEmpty() ? "it is empty" : "it has more than \"receipts\"");
+            }
+            Json.expectEnd(parser);
+        }
+        return receipts;
+    }
+
+    private CompletableFuture<Response> requeue(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "id", "max");
+        long id = call.uri().id("id");
+        int max = call.uri().number("max", 1, Integer.MAX_VALUE / 10, 0);
+        if ((id == 0) == (max == 0)) {
+            throw Problem.MALFORMED.refuse("say which messages: ?id=12 for one, or ?max=1000 for the first ones");
+        }
+        RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
+        return queues.inTurn(queue, timeout, inTime -> {
+            DeadLetters<EncodedMessage> dead = inTime.deadLetters();
+            int requeued = id == 0 ? dead.requeueFirst(max) : dead.requeue(id) ? 1 : 0;
+            if (requeued == 0 && !NumberedRequest.is(call) && node.queueStats(queue.name()) == null) {
+                throw QueueRoutes.unknown(queue.name());
+            }
+            return Response.json(200, "{\"requeued\":" + requeued + "}");
+        });
+    }
+
+    private CompletableFuture<Response> delete(Call call) {
+        Duration timeout = TimeParameters.timeout(call);
+        Unsupported.refuseConditions(call);
+        long id = Uri.id("id", call.uri().path().get(3));
+        RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
+        return queues.inTurn(queue, timeout, inTime -> {
+            while (!inTime.delete(id)) {
+                List<MessageStatus<EncodedMessage>> there =
+                        NumberedRequest.is(call) ? List.of() : inTime.inspect(EnumSet.allOf(MessageState.class), id, 1);
+                if (there.isEmpty() || there.get(0).message().id() != id) {
+                    throw Problem.NOT_FOUND.refuse("there is no message " + id + " in queue " + queue.name());
+                } else if (there.get(0).state() == MessageState.LEASED) {
+                    throw Problem.LEASED.refuse("message " + id + " is leased until "
+                            + there.get(0).until() + ": delete it when the lease has ended");
+                } // else its lease has just ended
+            }
+            return Response.empty(204);
+        });
+    }
+
+    /** The parameter {@code state}; by default all states but dead. */
+    static Set<MessageState> states(Call call) {
+        String given = call.uri().parameter("state");
+        if (given == null) {
+            return EnumSet.complementOf(EnumSet.of(MessageState.DEAD));
+        }
+        for (MessageState state : MessageState.values()) {
+            if (name(state).equals(given)) {
+                return EnumSet.of(state);
+            }
+        }
+        throw Problem.MALFORMED.refuse("state is " + Uri.shortened(given) + ": it is ready, leased, delayed or dead");
+    }
+
+    private static String name(Enum<?> what) {
+        return what.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The answer with messages that are shown and not removed. */
+    static Response shown(List<MessageStatus<EncodedMessage>> messages, ResponseMemory memory) {
+        return MessageJson.list(
+                messages.stream().map(each -> each.message().payload()).toList(),
+                at -> status(messages.get(at)),
+                memory::take);
+    }
+
+    private static String status(MessageStatus<?> message) {
+        return ",\"state\":\"" + name(message.state()) + "\""
+                + (message.deliveryCount() == 0 ? "" : ",\"deliveryCount\":" + message.deliveryCount())
+                + field("member", message.heldBy())
+                + field(
+                        message.state() == MessageState.LEASED ? "leasedUntil" : "delayedUntil",
+                        message.until() == null ? null : message.until().toString())
+                + field("reason", message.reason() == null ? null : name(message.reason()))
+                + field("error", message.error());
+    }
+
+    private static String field(String name, @Nullable String value) {
+        return value == null ? "" : ",\"" + name + "\":" + Json.quote(value);
+    }
+}

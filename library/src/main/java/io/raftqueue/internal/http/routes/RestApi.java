@@ -1,0 +1,21 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.monitoring.Overview;
+import io.raftqueue.internal.http.monitoring.StatsHistory;
+import io.raftqueue.internal.http.server.Protocol;
+
+/** The REST API of a node, with the endpoint of the Java client and the web UI. */
+public record RestApi(RaftNode node) implements Protocol {
+    @Override
+    public void install(Context server) {
+        var routes = new RestRoutes(server.routes());
+        new CommentRoutes(node, server.accessControl(), server.baseUrl()).addTo(routes);
+        new AdminRoutes(node, server.inFlight(), server.accessControl()).addTo(routes);
+        new QueueRoutes(node, server.blocking()).addTo(routes);
+        new ClientRoute(node, server.accessControl()).addTo(routes);
+        var recent = new StatsHistory(node, System::nanoTime);
+        new WebUiRoutes(new Overview(node, recent)).addTo(routes);
+        server.scheduler().every(StatsHistory.SECONDS_BETWEEN, recent::look);
+    }
+}

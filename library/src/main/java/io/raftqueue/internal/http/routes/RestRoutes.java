@@ -1,0 +1,49 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.ProblemJson;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.http.server.Route;
+import io.raftqueue.internal.http.server.Routes;
+import java.util.Set;
+
+/** Registers the routes of the REST API. They all report errors as {@code application/problem+json}. */
+record RestRoutes(Routes routes) {
+    /** The limit for routes without their own. */
+    int bodyLimit() {
+        return routes.bodyLimit();
+    }
+
+    /** Adds a route for GET, and one for HEAD, which has the same response without the body. */
+    void read(String path, Permission permission, Call.Handler handler, Route.Trait... traits) {
+        on("GET", path, permission, handler, traits);
+        on("HEAD", path, permission, handler, traits);
+    }
+
+    void on(String method, String path, Permission permission, Call.Handler handler, Route.Trait... traits) {
+        on(method, path, permission, bodyLimit(), handler, traits);
+    }
+
+    void on(
+            String method,
+            String path,
+            Permission permission,
+            int bodyLimit,
+            Call.Handler handler,
+            Route.Trait... traits) {
+        Call.Handler unnumbered = call -> {
+            NumberedRequest.refuse(call);
+            return handler.handle(call);
+        };
+        routes.add(method, path, new Route(unnumbered, permission, ProblemJson.FORMAT, bodyLimit, Set.of(traits)));
+    }
+
+    /** Adds a route whose handler applies a {@link NumberedRequest} once. All others refuse such a request. */
+    void numbered(String method, String path, Permission permission, Call.Handler handler) {
+        numbered(method, path, permission, bodyLimit(), handler);
+    }
+
+    void numbered(String method, String path, Permission permission, int bodyLimit, Call.Handler handler) {
+        routes.add(method, path, new Route(handler, permission, ProblemJson.FORMAT, bodyLimit, Set.of()));
+    }
+}

@@ -1,0 +1,251 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.internal.text.TimeText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Reads messages and their options: one from headers and parameters, several from JSON. */
+final class SendJson {
+    /** One of several headers in one. What has another equals sign or comma is taken for a part of a value. */
+    private static final Pattern JOINED = Pattern.compile("[^=, ]+=[^=,]*");
+
+    /** The same as people write it. A blank is taken for a part of a value: {@code to=5 Main St, apt=4}. */
+    private static final Pattern WRITTEN = Pattern.compile("[^=, ]+=[^=, ]*");
+
+    /** Agents whose {@code fetch} does not name its mode. */
+    private static final Pattern FETCH = Pattern.compile("(Deno|Bun)/.*");
+
+    /** Of a quoted key of 128 characters, each escaped. */
+    private static final int LONGEST_KEY = 2 * 128 + 2;
+
+    /** A message with its queue, if the request named one, and its options. */
+    record Sending(EncodedMessage message, @Nullable String queue, SendOptions options) {}
+
+    private SendJson() {}
+
+    /** {@code Idempotency-Key}, {@code Message-Header: name=value}, {@code ?group=}, {@code ?delay=}, {@code ?ttl=}. */
+    static SendOptions options(Call call) {
+        SendOptions options = SendOptions.none();
+        List<String> keys = call.headers("Idempotency-Key");
+        if (keys.size() > 1) {
+            throw Problem.MALFORMED.refuse("Idempotency-Key is given twice");
+        }
+        for (String key : keys) {
+            options = options.key(unquoted(key));
+        }
+        for (String header : messageHeaders(call)) {
+            int equals = header.indexOf('=');
+            if (equals < 1) {
+                throw Problem.MALFORMED.refuse("Message-Header is " + Uri.shortened(header) + ": it is name=value");
+            }
+            String name = header.substring(0, equals).trim();
+            if (options.headers().containsKey(name)) {
+                throw Problem.MALFORMED.refuse("Message-Header " + Uri.shortened(name) + " is given twice");
+            }
+            options = options.header(name, header.substring(equals + 1).trim());
+        }
+        String group = call.uri().parameter("group");
+        if (group != null) {
+            options = options.group(group);
+        }
+        if (call.uri().parameter("delay") != null) {
+            options =
+                    options.delay(call.uri().duration("delay", Duration.ZERO, TimeLimits.LONGEST_DELAY, Duration.ZERO));
+        }
+        if (call.uri().parameter("ttl") != null) {
+            options = options.timeToLive(
+                    call.uri().duration("ttl", Duration.ZERO, TimeLimits.LONGEST_DELAY, Duration.ZERO));
+        }
+        return options;
+    }
+
+    /** The draft standard of the header writes its key as a quoted string. */
+    private static String unquoted(String key) {
+        return key.length() <= LONGEST_KEY && key.matches("\"([^\"\\\\]|\\\\[\"\\\\])+\"")
+                ? key.substring(1, key.length() - 1).replaceAll("\\\\(.)", "$1")
+                : key;
+    }
+
+    /**
+     * Each {@code name=value}. Of several headers, {@code fetch} makes one, with a comma and a blank between them. If a
+     * name repeats in one, as in {@code tag=a, tag=b}, the rest is a part of the value.
+     */
+    private static List<String> messageHeaders(Call call) {
+        List<String> headers = new ArrayList<>();
+        String agent = call.header("User-Agent");
+        boolean joined = call.header("Sec-Fetch-Mode") != null
+                || (agent != null && FETCH.matcher(agent).matches());
+        Pattern one = joined ? JOINED : WRITTEN;
+        for (String header : call.headers("Message-Header")) {
+            List<String> parts = List.of(header.split(", "));
+            boolean several = parts.stream().allMatch(part -> one.matcher(part).matches())
+                    && parts.stream()
+                                    .map(part -> part.substring(0, part.indexOf('=')))
+                                    .distinct()
+                                    .count()
+                            == parts.size();
+            headers.addAll(several ? parts : List.of(header));
+        }
+        return headers;
+    }
+
+    /** Reads messages that name their queues: {@code {"sends":[{"queue":"mails","payload":"hi"}]}}. */
+    static List<Sending> sends(byte[] body) {
+        try {
+            return messages(body, "sends");
+        } catch (IOException e) {
+            throw refusal("sends", e);
+        }
+    }
+
+    /** @param name of the array of messages */
+    static Problem.Refusal refusal(String name, IOException e) {
+        return Problem.MALFORMED.refuse(
+                "the body does not say what to send, {\"" + name + "\":[{\"payload\":…}]}: " + Json.complaint(e));
+    }
+
+    private static List<Sending> messages(byte[] body, String name) throws IOException {
+        Map<String, byte[]> members = MessageJson.members(body);
+        byte[] list = members.remove(name);
+        List<byte[]> elements = list == null ? null : MessageJson.elements(list);
+        if (elements == null || !members.isEmpty()) {
+            throw new IOException("it is no object with an array \"" + name + "\" and nothing else");
+        }
+        var sendings = new ArrayList<Sending>();
+        for (byte[] element : elements) {
+            sendings.add(sending(sendings.size() + 1, element, true));
+        }
+        return sendings;
+    }
+
+    private static Map<String, byte[]> members(String what, byte[] json) throws IOException {
+        if (json[0] != '{') {
+            throw new IOException(
+                    what + " is " + Uri.shortened(new String(json, StandardCharsets.UTF_8)) + ", not an object");
+        }
+        return MessageJson.membersOfCompact(json);
+    }
+
+    static EncodedMessage message(byte[] payload, String contentType) {
+        return new EncodedMessage(0, payload, contentType, Map.of(), Instant.EPOCH, null);
+    }
+
+    /** @param number of this message, for whoever has to find what is wrong with it */
+    static Sending sending(int number, byte[] json, boolean toQueue) throws IOException {
+        try {
+            return sending(members("it", json), toQueue);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IOException("message " + number + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static Sending sending(Map<String, byte[]> members, boolean toQueue) throws IOException {
+        EncodedMessage message = message(members);
+        String queue = toQueue ? text("queue", members.remove("queue")) : null;
+        if (toQueue && queue == null) {
+            throw new IOException("it has no queue");
+        }
+        SendOptions options = SendOptions.none();
+        for (Map.Entry<String, byte[]> member : members.entrySet()) {
+            String name = member.getKey();
+            options = switch (name) {
+                case "key" -> options.key(needed(name, member.getValue()));
+                case "group" -> options.group(needed(name, member.getValue()));
+                case "delay" -> options.delay(duration(name, member.getValue()));
+                case "ttl" -> options.timeToLive(duration(name, member.getValue()));
+                case "headers" -> headers(options, member.getValue());
+                default -> throw new IOException(Uri.shortened(name) + " is not a field of a message");
+            };
+        }
+        return new Sending(message, queue, options);
+    }
+
+    /** As an answer shows a message: {@code payload} is JSON, or the text of another content type; {@code payloadBase64} any bytes. */
+    private static EncodedMessage message(Map<String, byte[]> members) throws IOException {
+        byte[] payload = members.remove("payload");
+        String base64 = text("payloadBase64", members.remove("payloadBase64"));
+        String given = text("contentType", members.remove("contentType"));
+        if (given != null && !QueueRoutes.CONTENT_TYPE.matcher(given).matches()) {
+            throw new IOException("contentType is not up to 255 printable ASCII characters");
+        }
+        if (base64 != null) {
+            try {
+                return message(Base64.getDecoder().decode(base64), given == null ? MessageJson.OCTETS : given);
+            } catch (IllegalArgumentException e) {
+                throw new IOException("payloadBase64 is no Base64", e);
+            }
+        }
+        if (payload == null) {
+            throw new IOException("it has no payload");
+        }
+        if (given == null || MessageJson.isJson(given)) {
+            return message(payload, given == null ? Response.JSON : given);
+        }
+        String text = needed("payload of " + given, payload);
+        try {
+            ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+            byte[] encoded = new byte[bytes.remaining()];
+            bytes.get(encoded);
+            return message(encoded, given);
+        } catch (CharacterCodingException e) {
+            throw new IOException("payload has half an emoji, which is no text: give it as payloadBase64", e);
+        }
+    }
+
+    private static SendOptions headers(SendOptions options, byte[] json) throws IOException {
+        var headers = new LinkedHashMap<String, String>();
+        for (Map.Entry<String, byte[]> header : members("headers", json).entrySet()) {
+            headers.put(header.getKey(), needed(header.getKey(), header.getValue()));
+        }
+        return new SendOptions(options.key(), headers, options.group(), options.delay(), options.timeToLive());
+    }
+
+    private static Duration duration(String name, byte[] json) throws IOException {
+        boolean zero = json.length == 1 && json[0] == '0';
+        Duration duration = zero ? Duration.ZERO : TimeText.parse(needed(name, json));
+        if (duration == null) {
+            throw new IOException(name + " is not a number and a unit (ms, s, m, h, d), such as \"5s\"");
+        }
+        return duration;
+    }
+
+    private static String needed(String name, byte[] json) throws IOException {
+        String text = text(name, json);
+        if (text == null) {
+            throw new IOException(name + " is not a text");
+        }
+        return text;
+    }
+
+    private static @Nullable String text(String name, byte @Nullable [] json) throws IOException {
+        if (json == null) {
+            return null;
+        }
+        if (json[0] != '"') {
+            throw new IOException(Uri.shortened(name) + " is " + Uri.shortened(new String(json, StandardCharsets.UTF_8))
+                    + ", not a text");
+        }
+        return MessageJson.text(json);
+    }
+}

@@ -1,0 +1,35 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.text.TimeLimits;
+import java.time.Duration;
+import java.util.List;
+import java.util.TreeSet;
+
+/** The parameters {@code timeout} and {@code wait}, which most requests have. */
+final class TimeParameters {
+    private static final Duration USUAL = Duration.ofSeconds(10);
+
+    private TimeParameters() {}
+
+    /**
+     * {@code ?timeout=}: how long the cluster may take; 10 s unless given. Sets the deadline of the answer, too.
+     *
+     * @param others the other parameters of this request; any more are refused
+     */
+    static Duration timeout(Call call, String... others) {
+        if (!call.uri().query().isEmpty()) {
+            var known = new TreeSet<>(List.of(others));
+            known.add("timeout");
+            call.uri().allowOnly(known);
+        }
+        Duration timeout = call.uri().duration("timeout", Duration.ofMillis(1), Duration.ofSeconds(60), USUAL);
+        call.within(timeout);
+        return timeout;
+    }
+
+    /** {@code ?wait=}: how long to wait for a message, on top of the timeout; not at all unless given. */
+    static Duration waiting(Call call) {
+        return call.uri().duration("wait", Duration.ZERO, TimeLimits.LONGEST_WAIT, Duration.ZERO);
+    }
+}

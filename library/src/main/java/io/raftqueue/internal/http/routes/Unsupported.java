@@ -1,0 +1,54 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.server.Call;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Refuses requests that need features which this version does not have. */
+final class Unsupported {
+    private Unsupported() {}
+
+    /** A client that sends a key relies on it when it retries, so a request that would ignore the key is refused. */
+    static void refuseIdempotencyKey(Call call) {
+        if (call.header("Idempotency-Key") != null) {
+            throw Problem.MALFORMED.refuse(
+                    "Idempotency-Key is not supported here, and nothing was done: POST /queues/{q}/messages takes one, and"
+                            + " each message of a batch has its own \"key\"");
+        }
+    }
+
+    /** Conditions are refused, because ignoring one could overwrite a change of another client. */
+    static void refuseConditions(Call call) {
+        for (String condition : List.of("If-Match", "If-None-Match", "If-Unmodified-Since")) {
+            if (call.header(condition) != null) {
+                throw Problem.CONDITION.refuse(condition + " is not supported: nothing was changed; leave it out");
+            }
+        }
+    }
+
+    /** Whoever says in a body what belongs into parameters learns it before anything is done. */
+    static void refuseBody(Call call) {
+        if (!Json.saysNothing(call.body())) {
+            throw Problem.MALFORMED.refuse(
+                    "this request takes no body, and nothing was done: " + parameters(call.body()));
+        }
+    }
+
+    private static String parameters(byte[] body) {
+        try {
+            String written = MessageJson.members(body).entrySet().stream()
+                    .map(each ->
+                            each.getKey() + "=" + new String(each.getValue(), StandardCharsets.UTF_8).replace("\"", ""))
+                    .collect(Collectors.joining("&", "?", ""));
+            return "write its fields as parameters, " + Uri.shortened(written);
+        } catch (IOException e) {
+            return "use parameters, such as ?timeout=5s";
+        }
+    }
+}

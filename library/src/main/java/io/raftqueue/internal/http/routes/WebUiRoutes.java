@@ -1,0 +1,109 @@
+package io.raftqueue.internal.http.routes;
+
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.monitoring.Overview;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.http.server.Route;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * The page for people, which browsers get from {@code GET /}: files out of the jar, that anybody may read, because they
+ * have no figures. Those come from {@code GET /overview}, for which the page sends a token.
+ */
+record WebUiRoutes(Overview overview) {
+
+    private static final Map<String, String> TYPES = Map.of(
+            "html", "text/html; charset=utf-8",
+            "css", "text/css; charset=utf-8",
+            "js", "text/javascript; charset=utf-8",
+            "svg", "image/svg+xml");
+
+    /**
+     * Scripts and styles of this origin only, requests to it alone, and no frame around it. Trusted types: a script that
+     * would make HTML of a text fails.
+     */
+    private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+            + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+            + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+    private static final int WORTH_PACKING = 1_400;
+    private static final Map<String, Response> FILES = new ConcurrentHashMap<>();
+
+    void addTo(RestRoutes routes) {
+        routes.routes().homePage("/page");
+        // Cross-site, because the web UI of one node links to that of another.
+        routes.read("/page", Permission.PUBLIC, call -> file(call, "index.html"), Route.Trait.CROSS_SITE);
+        routes.read(
+                "/page/{}",
+                Permission.PUBLIC,
+                call -> file(call, call.uri().path().get(1)),
+                Route.Trait.CROSS_SITE);
+        routes.read(
+                "/overview",
+                Permission.onSomeQueue(BROWSE),
+                call -> CompletableFuture.completedFuture(packed(call, overview.answer(call.uri(), call.principal()))));
+    }
+
+    private static CompletableFuture<Response> file(Call call, String name) {
+        return CompletableFuture.completedFuture(packed(call, FILES.computeIfAbsent(name, WebUiRoutes::read)));
+    }
+
+    private static Response read(String name) {
+        String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+        // No other file is in this folder, and a name from a path has no slash.
+        if (type == null || !name.matches("[a-z]+\\.[a-z]+")) {
+            throw unknown(name);
+        }
+        try (InputStream file = WebUiRoutes.class.getResourceAsStream("/io/raftqueue/http/page/" + name)) {
+            if (file == null) {
+                throw unknown(name);
+            }
+            return Response.of(200, type, file.readAllBytes())
+                    .with("Content-Security-Policy", POLICY)
+                    .with("Referrer-Policy", "no-referrer")
+                    .with("Cache-Control", "no-cache");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Problem.Refusal unknown(String name) {
+        return Problem.NOT_FOUND.refuse("the page has no file " + Uri.shortened(name));
+    }
+
+    /** The answer, compressed if the client can read that. A thousand queues take 20 KB instead of 250. */
+    private static Response packed(Call call, Response answer) {
+        String readable = call.header("Accept-Encoding");
+        String type = answer.contentType();
+        if (readable == null || !readable.contains("gzip") || type == null || answer.length() < WORTH_PACKING) {
+            return answer;
+        }
+        var out = new ByteArrayOutputStream((int) answer.length() / 4);
+        try (var gzip = new GZIPOutputStream(out)) {
+            for (byte[] piece : answer.body()) {
+                gzip.write(piece);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Response packed = Response.of(answer.status(), type, out.toByteArray())
+                .with("Content-Encoding", "gzip")
+                .with("Vary", "Accept-Encoding");
+        for (var header : answer.headers().entrySet()) {
+            packed = packed.with(header.getKey(), header.getValue());
+        }
+        return packed;
+    }
+}

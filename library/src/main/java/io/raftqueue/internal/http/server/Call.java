@@ -1,0 +1,570 @@
+package io.raftqueue.internal.http.server;
+
+import io.raftqueue.internal.http.ErrorFormat;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.auth.AuthContext;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.auth.Principal;
+import io.raftqueue.internal.http.json.Json;
+import io.undertow.server.HttpServerExchange;
+import io.undertow.server.protocol.http.HttpServerConnection;
+import io.undertow.util.HeaderValues;
+import io.undertow.util.Headers;
+import io.undertow.util.HttpString;
+import io.undertow.util.Methods;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.xnio.IoUtils;
+
+/**
+ * One HTTP request, from its head to the end of its answer. Only the I/O thread uses the connection, so there are no
+ * locks. {@link InFlightRequests} checks the deadlines regularly.
+ */
+public final class Call implements AuthContext {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
+
+    // The library keeps its own deadlines. After this time, the adapter answers in its place.
+    private static final Duration GRACE = Duration.ofSeconds(5);
+    private static final long WATCH_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int LATER_MILLIS = 200;
+    private static final long NONE = Long.MAX_VALUE;
+
+    /** A client has this time to read a large answer, even while others need the memory. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final byte[] NOTHING = {};
+    private static final HttpString CONTENT_TYPE_OPTIONS = new HttpString("X-Content-Type-Options");
+    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,300}");
+
+    /** Answers a request whose body has arrived. */
+    public interface Handler {
+        CompletableFuture<Response> handle(Call call);
+    }
+
+    private final HttpServerExchange exchange;
+    private final Uri uri;
+    private final InFlightRequests inFlight;
+    private final ErrorFormat errorFormat;
+    private final long begun = System.nanoTime();
+    private final ResponseMemory responseMemory;
+    private volatile long deadline = NONE;
+    private volatile boolean watchConsidered;
+
+    /** After this time, the answer may be dropped to free memory for others. */
+    private volatile long droppableFrom = NONE;
+
+    // The fields from here on belong to the I/O thread.
+    private byte[] body = NOTHING;
+    private @Nullable RequestBody reader;
+    private @Nullable CompletableFuture<Response> pending;
+    private @Nullable DisconnectWatcher watch;
+    private @Nullable Runnable whenHungUp;
+    private @Nullable Runnable whenGivenUp;
+    private @Nullable Runnable whenClosing;
+    private boolean watchedAtOnce;
+    private boolean answered;
+    /** Whether more of the answer has to be made while it is sent. */
+    private boolean streams;
+    /** Runs if the network does not take the whole answer; null before the answer is sent, and afterwards. */
+    private @Nullable Runnable undelivered;
+
+    /** Who asks. Set before the handler runs, and again when the access file changes. */
+    private volatile Principal principal = Principal.ANYBODY;
+
+    private volatile Permission permission = Permission.PUBLIC;
+
+    private @Nullable Consumer<Problem.Refusal> whenRefused;
+
+    /** Whether {@link InFlightRequests} counts this request as one that waits for a message. */
+    private boolean waits;
+
+    Call(HttpServerExchange exchange, Uri uri, InFlightRequests inFlight, ErrorFormat errorFormat) {
+        this.errorFormat = errorFormat;
+        this.exchange = exchange;
+        this.uri = uri;
+        this.inFlight = inFlight;
+        this.responseMemory = new ResponseMemory(inFlight);
+    }
+
+    @Override
+    public Uri uri() {
+        return uri;
+    }
+
+    @Override
+    public Principal principal() {
+        return principal;
+    }
+
+    @Override
+    public void principal(Principal who) {
+        principal = who;
+    }
+
+    @Override
+    public Permission permission() {
+        return permission;
+    }
+
+    void permission(Permission ofRoute) {
+        permission = ofRoute;
+    }
+
+    @Override
+    public byte[] body() {
+        return body;
+    }
+
+    /** The body, which the call forgets: for one that may be large, and is not needed once it was read. */
+    public byte[] takeBody() {
+        byte[] taken = body;
+        body = NOTHING;
+        return taken;
+    }
+
+    @Override
+    public @Nullable String header(String name) {
+        String first = exchange.getRequestHeaders().getFirst(name);
+        return first == null ? null : decoded(first);
+    }
+
+    /** All values of a header that may be given several times. */
+    public List<String> headers(String name) {
+        HeaderValues values = exchange.getRequestHeaders().get(name);
+        return values == null ? List.of() : values.stream().map(Call::decoded).toList();
+    }
+
+    /** Undertow reads each byte of a header as one character. Clients send UTF-8, as curl does, or Latin-1. */
+    private static String decoded(String value) {
+        byte[] bytes = value.getBytes(StandardCharsets.ISO_8859_1);
+        return Json.isUtf8(bytes) ? new String(bytes, StandardCharsets.UTF_8) : value;
+    }
+
+    /** {@code host:port} at which the client reached this server. */
+    String reachedAt() {
+        String name = header("Host");
+        if (isSecure() && name != null && HOST.matcher(name).matches()) {
+            return name; // the certificate has this name, but perhaps not the address
+        }
+        var local = exchange.getDestinationAddress();
+        String host = local.getAddress().getHostAddress();
+        return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + local.getPort();
+    }
+
+    @Override
+    public String peer() {
+        return AccessControl.address(exchange);
+    }
+
+    @Override
+    public boolean isSecure() {
+        return HttpsPort.isSecure(exchange);
+    }
+
+    /** Sets the deadline of the answer. A little after it, the client gets an error from here. */
+    public void within(Duration duration) {
+        deadline = System.nanoTime() + duration.plus(GRACE).toNanos();
+    }
+
+    /**
+     * Sets what runs, on the I/O thread, if the client hangs up before there is an answer.
+     *
+     * @param atOnce whether to watch the client from the start, because the answer may take long; otherwise the watch
+     *     begins a little later, if there is still no answer
+     */
+    public void whenHungUp(boolean atOnce, Runnable action) {
+        watchedAtOnce = atOnce;
+        whenHungUp = action;
+    }
+
+    /** Sets what runs, on the I/O thread, when the client was told that the outcome is unknown. */
+    public void whenGivenUp(Runnable action) {
+        whenGivenUp = action;
+    }
+
+    /**
+     * Sets what runs, on the I/O thread, when the server closes. It should end the request's wait; the answer is still
+     * sent.
+     */
+    public void whenClosing(Runnable action) {
+        whenClosing = action;
+    }
+
+    /**
+     * Sets what runs, on the I/O thread, when the client may not do this any more. It should end the request's wait, and
+     * answer with the refusal.
+     */
+    public void whenRefused(Consumer<Problem.Refusal> action) {
+        whenRefused = action;
+    }
+
+    /** This request may wait long for a message. Throws if too many do, so that others still get through. */
+    public void waits() {
+        if (!inFlight.enterWaiting()) {
+            throw Problem.OVERLOADED.refuse(
+                    "too many requests wait for a message on this node: try again later, or at another node");
+        }
+        waits = true;
+    }
+
+    /** Counts the memory of the answer. Handlers report messages here as soon as they have them. */
+    public ResponseMemory responseMemory() {
+        return responseMemory;
+    }
+
+    /** Reads the body, if there is one, then calls the handler. Call it on the I/O thread. */
+    void run(int bodyLimit, Handler handler) {
+        if (exchange.isRequestComplete()) {
+            work(handler);
+            return;
+        }
+        deadline = System.nanoTime() + inFlight.limits.bodyDeadline().toNanos();
+        var reading =
+                new RequestBody(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new RequestBody.Outcome() {
+                    @Override
+                    public void arrived(byte[] bytes) {
+                        body = bytes;
+                        work(handler);
+                    }
+
+                    @Override
+                    public void refused(Response answer) {
+                        answer(answer);
+                    }
+
+                    @Override
+                    public void broken() {
+                        drop();
+                    }
+                });
+        exchange.addExchangeCompleteListener((ended, next) -> {
+            reading.release();
+            next.proceed();
+        });
+        reader = reading;
+        reading.start();
+    }
+
+    private void work(Handler handler) {
+        CompletableFuture<Response> future;
+        try {
+            deadline = NONE;
+            future = handler.handle(this);
+        } catch (Problem.Refusal refusal) {
+            answer(refusal.answer());
+            return;
+        } catch (RuntimeException | Error e) {
+            answer(unexpected(e));
+            return;
+        }
+        pending = future;
+        if (reader != null && body.length == 0) {
+            reader.release(); // the handler took it, and has read it
+        }
+        if (inFlight.closing()) {
+            stopWaiting(); // the body came after closing() was called
+        }
+        if (whenHungUp != null) {
+            watch = new DisconnectWatcher((HttpServerConnection) exchange.getConnection(), this::hungUp);
+            if (watchedAtOnce && !future.isDone()) {
+                watch.start();
+            }
+        }
+        var unused = future.whenComplete((answer, failure) -> {
+            Response made = failure == null ? answer : unexpected(failure);
+            if (exchange.isInIoThread()) {
+                answer(made);
+                return;
+            }
+            try {
+                exchange.getIoThread().execute(() -> answer(made));
+            } catch (RejectedExecutionException e) {
+                LOG.debug("the server is closed, an answer is dropped", e);
+                made.undelivered().run();
+            }
+        });
+    }
+
+    private static Response unexpected(Throwable failure) {
+        Response answer = Problem.of(failure);
+        boolean givenUp =
+                failure instanceof CancellationException || failure.getCause() instanceof CancellationException;
+        if (answer.status() == 500 && !givenUp) {
+            LOG.warn("a request failed unexpectedly", failure);
+        }
+        return answer;
+    }
+
+    private void hungUp() {
+        if (whenHungUp != null && !answered) {
+            long until = System.nanoTime() + GRACE.toNanos(); // the client may still read the outcome
+            if (deadline == NONE || deadline - until > 0) {
+                deadline = until;
+            }
+            whenHungUp.run();
+        }
+    }
+
+    private Response formatted(Response made) {
+        Problem.Details error = made.error();
+        return error == null ? made : errorFormat.format(error, made);
+    }
+
+    /** Returns a refusal if there is no memory for the answer until it is read, and the request can be repeated. */
+    private Response withinMemory(Response made) {
+        try {
+            responseMemory.complete(made.length());
+            return made;
+        } catch (Problem.Refusal refusal) {
+            if (!made.mustArrive() && !exchange.getRequestMethod().equals(Methods.GET)) {
+                return made;
+            }
+            made.undelivered().run();
+            return formatted(refusal.answer());
+        }
+    }
+
+    /** Sends the answer, unless there was one already. Call it on the I/O thread. */
+    void answer(Response made) {
+        if (answered) {
+            made.undelivered().run();
+            return;
+        }
+        answered = true;
+        Response answer = withinMemory(formatted(made));
+        undelivered = answer.undelivered();
+        streams = answer.rest() != null;
+        droppableFrom = responseMemory.isLarge() && !streams ? System.nanoTime() + PATIENCE_NANOS : NONE;
+        inFlight.answered(answer.status());
+        deadline = System.nanoTime() + inFlight.limits.answerDeadline().toNanos();
+        if (watch != null) {
+            watch.stop();
+        }
+        if (reader != null) {
+            reader.stop();
+        }
+        if (!exchange.getConnection().isOpen()) {
+            drop();
+            return;
+        }
+        boolean lingering = !exchange.isRequestComplete();
+        if (lingering || inFlight.closing()) {
+            exchange.setPersistent(false);
+        }
+        exchange.setStatusCode(answer.status());
+        answer.headers().forEach((name, value) -> exchange.getResponseHeaders().put(new HttpString(name), value));
+        exchange.getResponseHeaders().put(CONTENT_TYPE_OPTIONS, "nosniff");
+        if (answer.status() == AccessControl.NO_TOKEN) {
+            AccessControl.challenges(header("X-Requested-With") != null)
+                    .forEach(way -> exchange.getResponseHeaders().add(Headers.WWW_AUTHENTICATE, way));
+        }
+        if (answer.contentType() != null) {
+            exchange.getResponseHeaders().put(Headers.CONTENT_TYPE, answer.contentType());
+        }
+        if (answer.length() == 0 && !lingering) {
+            undelivered = null;
+            exchange.endExchange();
+            return;
+        }
+        Response.Rest rest = answer.rest();
+        if (rest != null) {
+            stream(answer.body(), rest, lingering);
+            return;
+        }
+        exchange.setResponseContentLength(answer.length());
+        boolean closed = answer.mustArrive() && watch != null && watch.hasClosed();
+        if (closed) {
+            exchange.setPersistent(false);
+        }
+        boolean doubtful = closed || (answer.mustArrive() && watch != null && watch.isBlind());
+        new ResponseWriter(answer.body(), doubtful, () -> sent(lingering), this::drop).start(exchange);
+    }
+
+    /** Sends an answer of unknown length. Each piece has the time that other answers have as a whole. */
+    private void stream(List<byte[]> piece, Response.Rest rest, boolean lingering) {
+        deadline = System.nanoTime() + inFlight.limits.answerDeadline().toNanos();
+        Runnable next = () -> {
+            deadline = NONE;
+            var unused = rest.next()
+                    .whenComplete((bytes, failure) -> onIoThread(() -> {
+                        if (failure != null) {
+                            LOG.warn("an answer was cut off: {}", failure.toString());
+                            drop();
+                        } else if (bytes.length == 0) {
+                            sent(lingering);
+                        } else if (undelivered != null) { // else it was dropped meanwhile
+                            stream(List.of(bytes), rest, lingering);
+                        }
+                    }));
+        };
+        new ResponseWriter(piece, false, next, this::drop).start(exchange);
+    }
+
+    private void sent(boolean lingering) {
+        undelivered = null;
+        streams = false;
+        if (lingering) {
+            new LingeringClose(exchange, inFlight.lingering).start();
+        } else {
+            exchange.endExchange();
+        }
+    }
+
+    /** Ends a request whose client is gone, or does not read its answer. */
+    private void drop() {
+        answered = true;
+        Runnable missed = undelivered;
+        undelivered = null;
+        if (missed != null) {
+            missed.run();
+        }
+        IoUtils.safeClose(exchange.getConnection());
+        exchange.endExchange();
+    }
+
+    /** A regular check, from any thread. */
+    void check(long now) {
+        if (isOver(now)) {
+            onIoThread(this::overdue);
+        } else if (!exchange.getConnection().isOpen()) {
+            onIoThread(this::closed);
+        } else if (!watchConsidered && now - begun > WATCH_AFTER_NANOS) {
+            // Later than most answers, which need no watch.
+            watchConsidered = true;
+            onIoThread(() -> {
+                if (watch != null && !answered) {
+                    watch.start();
+                }
+            });
+        }
+    }
+
+    /** {@link ConnectionLimiter} closed the connection to make room for another. There is no event for this. */
+    private void closed() {
+        if (answered || pending == null) {
+            drop();
+        }
+    }
+
+    /** Other answers need memory: ends this one if its client is slow. */
+    void dropIfSlow(long now) {
+        if (droppableFrom != NONE && now - droppableFrom > 0) {
+            deadline = now;
+        }
+    }
+
+    @Override
+    public void refused(Problem.Refusal refusal) {
+        onIoThread(() -> {
+            if (!answered && pending == null) {
+                answer(refusal.answer()); // its body has not arrived yet
+            } else if (!answered && whenRefused != null) {
+                whenRefused.accept(refusal);
+            } else if (streams) {
+                drop();
+            }
+        });
+    }
+
+    /** The server closes: ends a wait for a message. The request is then answered as usual. */
+    void closing() {
+        onIoThread(this::stopWaiting);
+    }
+
+    private void stopWaiting() {
+        if (whenClosing != null && !answered) {
+            whenClosing.run();
+        } else if (streams) {
+            drop(); // it could take hours, and another node can make it too
+        }
+    }
+
+    /** The server closes now: answers requests whose outcome is not known. */
+    void abandoned() {
+        onIoThread(() -> {
+            if (!answered && pending != null) {
+                giveUp("this node is shutting down, and the request is not finished");
+            }
+        });
+    }
+
+    /** The server is closed: drops answers that clients have not read. */
+    void cutOff() {
+        onIoThread(() -> {
+            if (undelivered != null) {
+                drop();
+            }
+        });
+    }
+
+    void ended() {
+        deadline = NONE;
+        droppableFrom = NONE;
+        CompletableFuture<Response> making = pending;
+        if (making == null || making.isDone()) {
+            responseMemory.release();
+        } else {
+            // The deadline passed, but the handler still works on the answer.
+            var unused = making.whenComplete((answer, failure) -> responseMemory.release());
+        }
+        if (waits) {
+            waits = false;
+            inFlight.leaveWaiting();
+        }
+    }
+
+    /** Answers first, then cancels: a cancelled handler would answer too, with less information. */
+    private void giveUp(String why) {
+        Runnable cancel = whenGivenUp;
+        answer(Problem.OUTCOME_UNKNOWN.answer(why));
+        if (cancel != null) {
+            cancel.run();
+        }
+    }
+
+    private boolean isOver(long now) {
+        long until = deadline;
+        return until != NONE && now - until > 0;
+    }
+
+    private void overdue() {
+        if (!isOver(System.nanoTime())) {
+            return; // the deadline was moved in the meantime
+        }
+        if (answered) {
+            // The client does not read the answer, or does not stop sending its body.
+            drop();
+        } else if (pending == null) {
+            answer(Problem.TOO_SLOW.answer("the body did not arrive within "
+                    + inFlight.limits.bodyDeadline().toSeconds() + " s"));
+        } else {
+            giveUp("no answer came within the deadline");
+        }
+    }
+
+    /** Runs the action on the I/O thread a moment later, also after the answer, unless the server closes before. */
+    public void later(Runnable action) {
+        exchange.getIoThread().executeAfter(action, LATER_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void onIoThread(Runnable action) {
+        try {
+            exchange.getIoThread().execute(action);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the server is closed", e);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package io.raftqueue.internal.http.server;
+
+import io.raftqueue.internal.tls.NodeTls;
+import io.undertow.connector.ByteBufferPool;
+import io.undertow.connector.PooledByteBuffer;
+import io.undertow.protocols.ssl.UndertowXnioSsl;
+import io.undertow.server.DefaultByteBufferPool;
+import io.undertow.server.HttpServerExchange;
+import io.undertow.server.protocol.http.HttpOpenListener;
+import io.undertow.server.protocol.http.HttpServerConnection;
+import io.undertow.util.PooledAdaptor;
+import java.io.IOException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.xnio.IoUtils;
+import org.xnio.OptionMap;
+import org.xnio.Options;
+import org.xnio.Sequence;
+import org.xnio.StreamConnection;
+import org.xnio.Xnio;
+import org.xnio.XnioExecutor;
+import org.xnio.conduits.PushBackStreamSourceConduit;
+import org.xnio.ssl.SslConnection;
+
+/**
+ * Speaks TLS on the port of a server. Who comes without it is heard, too, so that he can be told: the first byte of a
+ * connection says which it is.
+ */
+final class HttpsPort {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
+
+    /** Every TLS connection begins with this byte, and no HTTP request does. */
+    private static final byte HANDSHAKE = 0x16;
+
+    /** At a time. */
+    private static final int HANDSHAKES = 2;
+
+    /** A record of TLS must fit. */
+    private static final int BUFFER_BYTES = 17 << 10;
+
+    private static final OptionMap VERSIONS =
+            OptionMap.create(Options.SSL_ENABLED_PROTOCOLS, Sequence.of("TLSv1.3", "TLSv1.2"));
+
+    private final NodeTls tls;
+    private final HttpOpenListener listener;
+    private final ConnectionLimiter connections;
+    private final ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
+
+    /** The long sums of handshakes, which would hold up all other clients on an I/O thread. */
+    private final ThreadPoolExecutor handshakes =
+            new ThreadPoolExecutor(HANDSHAKES, HANDSHAKES, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+                Thread thread = new Thread(task, "raftqueue-http-handshake");
+                thread.setDaemon(true);
+                thread.setUncaughtExceptionHandler((ended, failure) -> handshakeFailed(failure));
+                return thread;
+            });
+
+    private final UndertowXnioSsl ssl;
+
+    HttpsPort(NodeTls tls, Xnio xnio, HttpOpenListener listener, ConnectionLimiter connections) {
+        handshakes.allowCoreThreadTimeOut(true);
+        this.tls = tls;
+        this.listener = listener;
+        this.connections = connections;
+        this.ssl = new UndertowXnioSsl(xnio, OptionMap.EMPTY, buffers, tls.https(), handshakes);
+    }
+
+    private static void handshakeFailed(Throwable failure) {
+        if (failure instanceof RejectedExecutionException) {
+            LOG.debug("the server was closed during a handshake", failure);
+        } else {
+            LOG.error("a handshake failed unexpectedly", failure);
+        }
+    }
+
+    static boolean isSecure(HttpServerExchange exchange) {
+        return ((HttpServerConnection) exchange.getConnection()).getChannel() instanceof SslConnection;
+    }
+
+    /** Waits for the first byte, no longer than for a request. Call it on the connection's I/O thread. */
+    void accept(StreamConnection connection) {
+        XnioExecutor.Key late = connection
+                .getIoThread()
+                .executeAfter(
+                        () -> IoUtils.safeClose(connection), UndertowServer.NO_REQUEST_MILLIS, TimeUnit.MILLISECONDS);
+        connection.getSourceChannel().setReadListener(readable -> begin(connection, late));
+        connection.getSourceChannel().resumeReads();
+    }
+
+    private void begin(StreamConnection connection, XnioExecutor.Key late) {
+        PooledByteBuffer first = buffers.allocate();
+        try {
+            int read = connection.getSourceChannel().read(first.getBuffer());
+            if (read == 0) {
+                first.close();
+                return;
+            }
+            late.remove();
+            connection.getSourceChannel().suspendReads();
+            connection.getSourceChannel().setReadListener(null);
+            if (read < 0) {
+                first.close();
+                IoUtils.safeClose(connection);
+                return;
+            }
+        } catch (IOException e) {
+            LOG.debug("a connection broke before its first byte", e);
+            late.remove();
+            first.close();
+            IoUtils.safeClose(connection);
+            return;
+        }
+        first.getBuffer().flip();
+        if (first.getBuffer().get(0) != HANDSHAKE) {
+            listener.handleEvent(connection, first);
+            return;
+        }
+        var source =
+                new PushBackStreamSourceConduit(connection.getSourceChannel().getConduit());
+        source.pushBack(new PooledAdaptor(first));
+        connection.getSourceChannel().setConduit(source);
+        SslConnection secure = current().wrapExistingConnection(connection, VERSIONS, false);
+        secure.getSourceChannel()
+                .setConduit(new KeyUpdateConduit(secure.getSourceChannel().getConduit()));
+        connections.replace(connection, secure);
+        listener.handleEvent(secure);
+    }
+
+    /** With the certificate as it is now. */
+    private UndertowXnioSsl current() {
+        if (ssl.getSslContext() != tls.https()) {
+            ssl.updateSSLContext(tls.https());
+        }
+        return ssl;
+    }
+
+    void close() {
+        handshakes.shutdownNow();
+        buffers.close();
+    }
+}

@@ -1,0 +1,145 @@
+package io.raftqueue.internal.http.server;
+
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.HeapShare;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.xnio.XnioExecutor;
+import org.xnio.XnioIoThread;
+
+/** The requests in flight. Bounds their number, checks their deadlines, and waits for them when the server closes. */
+public final class InFlightRequests {
+    private static final int ROUND_MILLIS = 100;
+
+    /** Part of the time to close in which requests without an answer are told so. */
+    private static final int LAST_ANSWERS_MILLIS = 500;
+
+    final Limits limits;
+    private final HeapShare heap = HeapBudget.ofThisProcess().share();
+    final BodyMemory memory;
+
+    /** Bounds the memory of answers that clients have not read yet. */
+    final BodyMemory untaken;
+
+    private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger count = new AtomicInteger();
+    private final AtomicInteger waiting = new AtomicInteger();
+
+    private final AtomicLongArray answers = new AtomicLongArray(600);
+
+    final BandwidthLimiter largeBodies = RequestBody.pace();
+    final BandwidthLimiter lingering = LingeringClose.pace();
+    private volatile boolean closing;
+
+    InFlightRequests(Limits limits) {
+        this.limits = limits;
+        this.memory = new BodyMemory(limits.bodyMemory(), heap);
+        this.untaken = new BodyMemory(limits.bodyMemory(), heap);
+    }
+
+    /** Starts the regular checks. They run on an I/O thread, so they need no thread of their own. */
+    XnioExecutor.Key begin(XnioIoThread thread) {
+        return thread.executeAtInterval(this::round, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void round() {
+        long now = System.nanoTime();
+        for (Call call : calls) {
+            call.check(now);
+        }
+    }
+
+    /**
+     * Adds a request; false when there are too many.
+     *
+     * @param always true for requests that must be answered under any load
+     */
+    boolean enter(Call call, boolean always) {
+        if (count.incrementAndGet() > limits.requests() && !always) {
+            count.decrementAndGet();
+            return false;
+        }
+        calls.add(call);
+        return true;
+    }
+
+    /** Counts a request that waits for a message; false when three quarters of all that are possible do. */
+    boolean enterWaiting() {
+        if (waiting.incrementAndGet() > Math.min(limits.requests(), limits.connections()) * 3L / 4) {
+            waiting.decrementAndGet();
+            return false;
+        }
+        return true;
+    }
+
+    void leaveWaiting() {
+        waiting.decrementAndGet();
+    }
+
+    void leave(Call call) {
+        if (calls.remove(call) && count.decrementAndGet() == 0 && closing) {
+            synchronized (this) {
+                notifyAll();
+            }
+        }
+    }
+
+    int count() {
+        return count.get();
+    }
+
+    void answered(int status) {
+        answers.incrementAndGet(status);
+    }
+
+    /** Number of answers by status, for each status that was sent. */
+    public SortedMap<Integer, Long> answers() {
+        var counted = new TreeMap<Integer, Long>();
+        for (int status = 0; status < answers.length(); status++) {
+            if (answers.get(status) > 0) {
+                counted.put(status, answers.get(status));
+            }
+        }
+        return counted;
+    }
+
+    boolean closing() {
+        return closing;
+    }
+
+    /** An answer found no memory: drops answers that their clients read too slowly. */
+    void wantRoom() {
+        long now = System.nanoTime();
+        calls.forEach(call -> call.dropIfSlow(now));
+    }
+
+    /**
+     * Waits for the requests in flight, up to {@code millis}, and closes each connection after its answer. Waits for a
+     * message end at once. Requests without an answer shortly before the end get one that says so.
+     */
+    synchronized void close(long millis) throws InterruptedException {
+        closing = true;
+        long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        calls.forEach(Call::closing);
+        awaitNone(until - TimeUnit.MILLISECONDS.toNanos(LAST_ANSWERS_MILLIS));
+        calls.forEach(Call::abandoned);
+        awaitNone(until);
+        calls.forEach(Call::cutOff);
+        heap.close();
+    }
+
+    private synchronized void awaitNone(long until) throws InterruptedException {
+        while (count.get() > 0) {
+            long left = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime());
+            if (left <= 0) {
+                return;
+            }
+            wait(left);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.raftqueue.internal.http.server;
+
+import io.undertow.connector.PooledByteBuffer;
+import io.undertow.server.HttpServerExchange;
+import io.undertow.server.protocol.http.HttpServerConnection;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.xnio.IoUtils;
+import org.xnio.conduits.StreamSourceConduit;
+
+/**
+ * Closes a connection whose request was answered before its body was read. Closing it at once would reset it, and a
+ * client that still sends might not see the answer. So this first reads and drops the rest of the body for a while, at
+ * a pace that all such connections share.
+ */
+final class LingeringClose {
+    private static final long MOST_BYTES = 64 << 20;
+    private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long BYTES_PER_SECOND = 16 << 20;
+    private static final long BURST_BYTES = 2 << 20;
+    private static final int READS_IN_A_ROW = 16;
+    private static final int SOON_MILLIS = 10;
+    private static final int LATER_MILLIS = 200;
+
+    /** The shared pace of all such connections of one server. */
+    static BandwidthLimiter pace() {
+        return new BandwidthLimiter(BYTES_PER_SECOND, BURST_BYTES);
+    }
+
+    private final HttpServerExchange exchange;
+    private final HttpServerConnection connection;
+    private final StreamSourceConduit conduit;
+    private final BandwidthLimiter pace;
+    private final long begun = System.nanoTime();
+    private long total;
+
+    LingeringClose(HttpServerExchange exchange, BandwidthLimiter pace) {
+        this.exchange = exchange;
+        this.connection = (HttpServerConnection) exchange.getConnection();
+        this.conduit = connection.getOriginalSourceConduit();
+        this.pace = pace;
+    }
+
+    /** Call it on the I/O thread, when the answer is written. */
+    void start() {
+        try {
+            conduit.suspendReads();
+            connection.getChannel().getSourceChannel().setReadListener(null);
+            connection.getOriginalSinkConduit().terminateWrites();
+            connection.getOriginalSinkConduit().flush();
+            discard();
+        } catch (IOException e) {
+            end();
+        }
+    }
+
+    private void discard() {
+        boolean allowed = true;
+        try (PooledByteBuffer pooled = connection.getByteBufferPool().allocate()) {
+            // With TLS, a read also brings nothing when the next record is not whole yet.
+            for (int reads = 0, empty = 0; reads < READS_IN_A_ROW && empty < 2 && allowed; reads++) {
+                pooled.getBuffer().clear();
+                int read = conduit.read(pooled.getBuffer());
+                if (read < 0) {
+                    end();
+                    return;
+                }
+                empty = read == 0 ? empty + 1 : 0;
+                total += read;
+                allowed = pace.allows(read);
+            }
+            if (total > MOST_BYTES || System.nanoTime() - begun > LONGEST_NANOS || !connection.isOpen()) {
+                end();
+                return;
+            }
+            connection
+                    .getIoThread()
+                    .executeAfter(this::discard, allowed ? SOON_MILLIS : LATER_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (IOException | RuntimeException e) {
+            end();
+        }
+    }
+
+    private void end() {
+        IoUtils.safeClose(connection);
+        exchange.endExchange();
+    }
+}

@@ -1,0 +1,143 @@
+package io.raftqueue.internal.http.server;
+
+import io.raftqueue.internal.http.ErrorFormat;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.auth.CsrfFilter;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.ProblemJson;
+import io.undertow.server.HttpHandler;
+import io.undertow.server.HttpServerExchange;
+import io.undertow.util.Headers;
+import io.undertow.util.HttpString;
+import io.undertow.util.SameThreadExecutor;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The root handler: makes a {@link Call} of each exchange and finds its route. Never blocks. */
+record Router(
+        Routes routes,
+        InFlightRequests inFlight,
+        ConnectionLimiter connections,
+        CsrfFilter csrfFilter,
+        AccessControl accessControl)
+        implements HttpHandler {
+    /** Nobody reads more from a client that showed no token. */
+    private static final int STRANGERS_BYTES = 1 << 10;
+
+    @Override
+    public void handleRequest(HttpServerExchange exchange) {
+        // Without dispatch, Undertow would end the exchange when this method returns. Stays on the I/O thread.
+        exchange.dispatch(SameThreadExecutor.INSTANCE, () -> begin(exchange));
+    }
+
+    private void begin(HttpServerExchange exchange) {
+        Uri uri = new Uri(List.of(), List.of());
+        Problem.Refusal malformed = null;
+        try {
+            // Undertow drops what follows a semicolon, but a proxy before it may not, and would see another path.
+            if (exchange.getRequestURI().indexOf(';') >= 0
+                    || !exchange.getPathParameters().isEmpty()) {
+                throw Problem.MALFORMED.refuse("the path has a semicolon");
+            }
+            uri = Uri.parse(exchange.getRequestPath(), exchange.getQueryString());
+        } catch (Problem.Refusal refusal) {
+            malformed = refusal;
+        }
+        // The route is looked up first, so that every refusal has its error format.
+        List<String> path = uri.path().isEmpty() && CsrfFilter.wantsHtml(exchange) ? routes.homePage() : uri.path();
+        Route found =
+                malformed == null ? routes.find(exchange.getRequestMethod().toString(), path) : null;
+        ErrorFormat errorFormat = found == null ? ProblemJson.FORMAT : found.errorFormat();
+        var call = new Call(exchange, uri, inFlight, errorFormat);
+        if (!inFlight.enter(call, found != null && found.has(Route.Trait.ALWAYS_ADMITTED))) {
+            call.answer(Problem.OVERLOADED.answer(
+                    "too many requests wait on this node (" + inFlight.count() + "): try again, or at another node"));
+            return;
+        }
+        exchange.addExchangeCompleteListener((ended, next) -> {
+            call.ended();
+            inFlight.leave(call);
+            accessControl.left(call);
+            next.proceed();
+        });
+        accessControl.meet(call);
+        Route route;
+        try {
+            accessControl.checkSecure(call, exchange);
+            route = malformed == null ? checked(call, exchange, path, found) : refusal(malformed, errorFormat);
+            call.permission(route.permission());
+            accessControl.admit(call, route.permission(), exchange);
+        } catch (Problem.Refusal refusal) {
+            if (call.principal().isStranger()) {
+                call.answer(refusal.answer());
+                return;
+            }
+            route = refusal(refusal, errorFormat);
+            call.permission(route.permission());
+        }
+        Call.Handler handler = route.handler();
+        int limit = call.principal().isStranger() ? STRANGERS_BYTES : route.bodyLimit();
+        call.run(limit, working -> answered(exchange, handler, working));
+    }
+
+    /** The connection is busy while this node works on the request. While it waits for the client, it may be closed. */
+    private CompletableFuture<Response> answered(HttpServerExchange exchange, Call.Handler handler, Call call) {
+        connections.busy(exchange);
+        try {
+            return handler.handle(call).whenComplete((answer, failure) -> {
+                connections.idle(exchange);
+                accessControl.audit(call, exchange, failure == null ? answer : Problem.of(failure));
+            });
+        } catch (RuntimeException | Error e) {
+            connections.idle(exchange);
+            throw e;
+        }
+    }
+
+    /** Refuses the request, but reads the body, within the limit, so that the connection can be used again. */
+    private Route refusal(Problem.Refusal refusal, ErrorFormat errorFormat) {
+        return new Route(
+                call -> CompletableFuture.completedFuture(refusal.answer()),
+                Permission.PUBLIC,
+                errorFormat,
+                routes.bodyLimit(),
+                Set.of());
+    }
+
+    /** Call it after the call was counted: either this sees that the node closes, or closing waits for the call. */
+    private Route checked(Call call, HttpServerExchange exchange, List<String> path, @Nullable Route route) {
+        if (inFlight.closing()) {
+            throw Problem.CLOSING.refuse("this node is shutting down: use another one");
+        }
+        if (route == null || !route.has(Route.Trait.CROSS_SITE)) {
+            csrfFilter.check(
+                    exchange,
+                    route != null && route.has(Route.Trait.UNSAFE_GET),
+                    call.isSecure() || !call.principal().free());
+        }
+        checkEncoding(exchange, Headers.CONTENT_ENCODING, "identity");
+        checkEncoding(exchange, Headers.TRANSFER_ENCODING, "chunked");
+        if (route == null) {
+            throw routes.noRoute(path);
+        }
+        return route;
+    }
+
+    /** Receivers would get encoded bodies as they are, without the header that says how to decode them. */
+    private static void checkEncoding(HttpServerExchange exchange, HttpString header, String plain) {
+        for (String encoding : exchange.getRequestHeaders().eachValue(header)) {
+            if (!encoding.trim().equalsIgnoreCase(plain)) {
+                throw Problem.ENCODED.refuse(
+                        "the body has " + header + " " + Uri.shortened(encoding)
+                                + "; nothing was stored: send it plain",
+                        "Accept-Encoding",
+                        "identity");
+            }
+        }
+    }
+}

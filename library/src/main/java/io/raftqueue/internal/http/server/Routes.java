@@ -1,0 +1,118 @@
+package io.raftqueue.internal.http.server;
+
+import io.raftqueue.internal.http.Problem;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The handlers by path and method. In a path, the segment {@code {}} stands for any one segment. */
+public final class Routes {
+    private static final String ANY = "{}";
+
+    private record Place(List<String> pattern, Map<String, Route> methods) {
+        Set<String> listedMethods() {
+            var listed = new TreeSet<>(methods.keySet());
+            listed.removeIf(
+                    method -> Objects.requireNonNull(methods.get(method)).has(Route.Trait.UNLISTED));
+            return listed;
+        }
+    }
+
+    private final int bodyLimit;
+    private final Map<List<String>, Place> literal = new HashMap<>();
+    private final List<Place> withAny = new ArrayList<>();
+    private List<String> homePage = List.of();
+
+    public Routes(int bodyLimit) {
+        this.bodyLimit = bodyLimit;
+    }
+
+    /** The limit for routes without their own. */
+    public int bodyLimit() {
+        return bodyLimit;
+    }
+
+    public void add(String method, String path, Route route) {
+        List<String> pattern = segments(path);
+        Place place = literal.get(pattern);
+        if (place == null) {
+            place = new Place(pattern, new LinkedHashMap<>());
+            literal.put(pattern, place);
+            if (pattern.contains(ANY)) {
+                withAny.add(place);
+            }
+        }
+        if (place.methods().putIfAbsent(method, route) != null) {
+            throw new IllegalStateException(method + " " + path + " is registered twice");
+        }
+    }
+
+    /** Serves this path to browsers that ask for {@code /}. */
+    public void homePage(String path) {
+        homePage = segments(path);
+    }
+
+    List<String> homePage() {
+        return homePage;
+    }
+
+    private static List<String> segments(String path) {
+        return path.equals("/") ? List.of() : List.of(path.substring(1).split("/"));
+    }
+
+    /** For tests: the listed methods of each path. */
+    public Map<String, Set<String>> served() {
+        var served = new HashMap<String, Set<String>>();
+        literal.forEach((pattern, place) -> served.put("/" + String.join("/", pattern), place.listedMethods()));
+        return served;
+    }
+
+    /** Returns the route of a request, or null if there is none. */
+    @Nullable
+    Route find(String method, List<String> path) {
+        Place place = place(path);
+        return place == null ? null : place.methods().get(method);
+    }
+
+    /** Returns the 404 or 405 for a request that has no route. */
+    Problem.Refusal noRoute(List<String> path) {
+        Place place = place(path);
+        if (place == null) {
+            return Problem.NOT_FOUND.refuse("nothing is served at this path; GET / has a list");
+        }
+        String allowed = String.join(", ", place.listedMethods());
+        return Problem.METHOD.refuse("this path takes " + allowed, "Allow", allowed);
+    }
+
+    private @Nullable Place place(List<String> path) {
+        Place exact = literal.get(path);
+        if (exact != null && !exact.pattern().contains(ANY)) {
+            return exact;
+        }
+        for (Place place : withAny) {
+            if (matches(place.pattern(), path)) {
+                return place;
+            }
+        }
+        return null;
+    }
+
+    private static boolean matches(List<String> pattern, List<String> path) {
+        if (pattern.size() != path.size()) {
+            return false;
+        }
+        for (int i = 0; i < path.size(); i++) {
+            boolean any = pattern.get(i).equals(ANY) && !path.get(i).isEmpty();
+            if (!any && !pattern.get(i).equals(path.get(i))) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,276 @@
+package io.raftqueue.internal.http.server;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.auth.CsrfFilter;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.tls.NodeTls;
+import io.undertow.UndertowOptions;
+import io.undertow.connector.ByteBufferPool;
+import io.undertow.server.DefaultByteBufferPool;
+import io.undertow.server.protocol.http.HttpOpenListener;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.InetSocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import javax.management.JMException;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.xnio.ChannelListener;
+import org.xnio.IoUtils;
+import org.xnio.OptionMap;
+import org.xnio.Options;
+import org.xnio.StreamConnection;
+import org.xnio.Xnio;
+import org.xnio.XnioExecutor;
+import org.xnio.XnioIoThread;
+import org.xnio.XnioWorker;
+import org.xnio.channels.AcceptingChannel;
+
+/** Runs Undertow's listener on its own XNIO worker, to need few threads and finish requests before it closes. */
+public record UndertowServer(
+        XnioWorker worker,
+        List<XnioExecutor.Key> rounds,
+        AcceptingChannel<StreamConnection> acceptor,
+        HttpOpenListener listener,
+        ByteBufferPool buffers,
+        @Nullable HttpsPort https,
+        InFlightRequests inFlight,
+        String address,
+        AccessControl accessControl,
+        AtomicBoolean closed) {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
+
+    private static final int IO_THREADS = 2;
+    private static final int WORKER_THREADS = 4;
+    private static final int BUFFER_BYTES = 16 << 10;
+    private static final int RECEIVE_BUFFER_BYTES = 128 << 10;
+    private static final int SEND_BUFFER_BYTES = 128 << 10;
+
+    /** As long as the headers of a message may be, and the usual ones. */
+    private static final int LONGEST_HEAD_BYTES = (64 + 16) << 10;
+
+    private static final int MOST_HEADERS = 200;
+    static final int NO_REQUEST_MILLIS = 120_000;
+    private static final int CLOSE_MILLIS = 5_000;
+    private static final int NOT_ADMITTED_YET = 64;
+
+    private static final OptionMap SERVER = OptionMap.builder()
+            .set(UndertowOptions.MAX_HEADER_SIZE, LONGEST_HEAD_BYTES)
+            .set(UndertowOptions.MAX_HEADERS, MOST_HEADERS)
+            .set(UndertowOptions.MAX_PARAMETERS, 100)
+            .set(UndertowOptions.MAX_COOKIES, 100)
+            // RequestBody limits the bodies.
+            .set(UndertowOptions.MAX_ENTITY_SIZE, -1L)
+            .set(UndertowOptions.REQUEST_PARSE_TIMEOUT, 10_000)
+            .set(UndertowOptions.NO_REQUEST_TIMEOUT, NO_REQUEST_MILLIS)
+            // Uri decodes the paths, strictly.
+            .set(UndertowOptions.DECODE_URL, false)
+            .set(UndertowOptions.ENABLE_HTTP2, false)
+            .getMap();
+
+    /** @param names host names by which browsers may reach it, besides localhost and IP addresses */
+    public static UndertowServer start(
+            RaftNode node,
+            HostPort listen,
+            InetSocketAddress socketAddress,
+            Limits limits,
+            Set<String> names,
+            AccessControl accessControl,
+            List<Protocol> protocols) {
+        XnioWorker worker = null;
+        try {
+            worker = newWorker();
+            ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
+            var listener = new HttpOpenListener(buffers, SERVER);
+            var connections = new ConnectionLimiter(limits.connections());
+            NodeTls tls = accessControl.tls();
+            HttpsPort https = tls == null ? null : new HttpsPort(tls, worker.getXnio(), listener, connections);
+            AcceptingChannel<StreamConnection> acceptor = acceptor(
+                    worker,
+                    socketAddress,
+                    limits,
+                    ready -> accept(ready, https == null ? listener::handleEvent : https::accept, connections));
+            int port = acceptor.getLocalAddress(InetSocketAddress.class).getPort();
+            String address = new HostPort(listen.host(), port).toString();
+
+            var inFlight = new InFlightRequests(limits);
+            var routes = new Routes(limits.bodyBytes());
+            XnioIoThread thread = worker.getIoThread();
+            XnioWorker blocking = worker;
+            var rounds = new ArrayList<XnioExecutor.Key>();
+            Protocol.Scheduler scheduler = (seconds, task) ->
+                    rounds.add(thread.executeAtInterval(() -> unlessClosed(blocking, task), seconds, TimeUnit.SECONDS));
+            Function<Call, String> baseUrl = call ->
+                    (call.isSecure() ? "https://" : "http://") + (listen.host().isEmpty() ? call.reachedAt() : address);
+            var context = new Protocol.Context(routes, inFlight, accessControl, blocking, baseUrl, scheduler);
+            protocols.forEach(protocol -> protocol.install(context));
+            var known = new HashSet<>(names);
+            known.add(listen.host());
+            listener.setRootHandler(new Router(routes, inFlight, connections, new CsrfFilter(known), accessControl));
+            rounds.add(inFlight.begin(thread));
+            rounds.add(thread.executeAtInterval(connections::forgetClosed, 1, TimeUnit.SECONDS));
+            scheduler.every(1, () -> accessControl.look(node));
+            acceptor.resumeAccepts();
+            return new UndertowServer(
+                    worker,
+                    rounds,
+                    acceptor,
+                    listener,
+                    buffers,
+                    https,
+                    inFlight,
+                    address,
+                    accessControl,
+                    new AtomicBoolean());
+        } catch (IOException e) {
+            if (worker != null) {
+                worker.shutdownNow();
+            }
+            accessControl.close();
+            throw new IllegalStateException(
+                    "http address " + listen + " is not available: " + e.getMessage()
+                            + ": stop what uses it, or choose another address",
+                    e);
+        }
+    }
+
+    /** A round may begin just before it is removed. XNIO would log that as an error. */
+    private static void unlessClosed(XnioWorker worker, Runnable round) {
+        try {
+            worker.execute(round);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the server is closed", e);
+        }
+    }
+
+    /** Replaces XNIO's own adapter, which reports each close as an error. */
+    private static void accept(
+            AcceptingChannel<StreamConnection> acceptor,
+            Consumer<StreamConnection> listener,
+            ConnectionLimiter connections) {
+        try {
+            StreamConnection connection = acceptor.accept();
+            while (connection != null) {
+                if (connections.admit(connection)) {
+                    listener.accept(connection);
+                } else {
+                    IoUtils.safeClose(connection);
+                }
+                connection = acceptor.accept();
+            }
+        } catch (ClosedChannelException e) {
+            LOG.debug("no more connections: the server closes", e);
+        } catch (IOException e) {
+            LOG.warn("a connection could not be accepted: {}", e.toString());
+        }
+    }
+
+    @SuppressWarnings("unchecked") // XNIO's accepting channels give out stream connections
+    private static AcceptingChannel<StreamConnection> acceptor(
+            XnioWorker worker,
+            InetSocketAddress socketAddress,
+            Limits limits,
+            ChannelListener<AcceptingChannel<StreamConnection>> accept)
+            throws IOException {
+        OptionMap options = OptionMap.builder()
+                .set(Options.TCP_NODELAY, true)
+                .set(Options.REUSE_ADDRESSES, true)
+                .set(Options.BACKLOG, 1_000)
+                // Small, because the kernel holds this much for each client that sends without end.
+                .set(Options.RECEIVE_BUFFER, RECEIVE_BUFFER_BYTES)
+                // Small, because data that the kernel took counts as delivered, even if nobody reads it.
+                .set(Options.SEND_BUFFER, SEND_BUFFER_BYTES)
+                // XNIO accepts connections before Connections can refuse them. Without this limit, a burst would take
+                // all file descriptors.
+                .set(Options.CONNECTION_HIGH_WATER, limits.connections() + NOT_ADMITTED_YET)
+                .getMap();
+        return (AcceptingChannel<StreamConnection>)
+                (AcceptingChannel<?>) worker.createStreamConnectionServer(socketAddress, accept, options);
+    }
+
+    private static XnioWorker newWorker() throws IOException {
+        OptionMap options = OptionMap.builder()
+                .set(Options.WORKER_NAME, "raftqueue-http")
+                .set(Options.WORKER_IO_THREADS, IO_THREADS)
+                .set(Options.WORKER_TASK_CORE_THREADS, 1)
+                .set(Options.WORKER_TASK_MAX_THREADS, WORKER_THREADS)
+                .set(Options.THREAD_DAEMON, true)
+                .getMap();
+        XnioWorker worker =
+                Xnio.getInstance(UndertowServer.class.getClassLoader()).createWorker(options);
+        unregisterXnio();
+        return worker;
+    }
+
+    /** XNIO never removes its MBean, which would keep the class loader of an undeployed application in memory. */
+    private static void unregisterXnio() {
+        MBeanServer server = ManagementFactory.getPlatformMBeanServer();
+        try {
+            ObjectName name = new ObjectName("org.xnio:type=Xnio,provider=\"nio\"");
+            if (server.isRegistered(name) && server.getClassLoaderFor(name) == Xnio.class.getClassLoader()) {
+                server.unregisterMBean(name);
+            }
+        } catch (JMException e) {
+            LOG.debug("XNIO stays registered", e);
+        }
+    }
+
+    /** The number of requests whose answer is not yet fully sent. */
+    public int underWay() {
+        return inFlight.count();
+    }
+
+    public void close() {
+        if (closed.getAndSet(true)) {
+            return;
+        }
+        IoUtils.safeClose(acceptor);
+        boolean interrupted = false;
+        try {
+            inFlight.close(CLOSE_MILLIS);
+        } catch (InterruptedException e) {
+            interrupted = true;
+        }
+        if (inFlight.count() > 0) {
+            LOG.warn("{} requests to {} were not finished when it closed", inFlight.count(), address);
+        }
+        interrupted |= stopWorker();
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean stopWorker() {
+        try {
+            rounds.forEach(XnioExecutor.Key::remove);
+            listener.closeConnections();
+            worker.shutdown();
+            if (!worker.awaitTermination(1, TimeUnit.SECONDS)) {
+                worker.shutdownNow();
+            }
+            return false;
+        } catch (InterruptedException e) {
+            worker.shutdownNow();
+            return true;
+        } finally {
+            buffers.close();
+            if (https != null) {
+                https.close();
+            }
+            accessControl.close();
+        }
+    }
+}

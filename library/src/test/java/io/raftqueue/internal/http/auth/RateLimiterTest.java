@@ -1,0 +1,29 @@
+package io.raftqueue.internal.http.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.access.Client;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class RateLimiterTest {
+    private final RateLimiter rates = new RateLimiter();
+
+    /** As when each job gets a token of its own. */
+    @Test
+    void namesThatNeverComeAgainAreForgotten() {
+        long now = System.nanoTime();
+        for (int job = 0; job < 100; job++) {
+            rates.take(new Client("job-" + job, List.of(), 60), now);
+        }
+        now += TimeUnit.MINUTES.toNanos(1);
+        var busy = new Client("busy", List.of(), 1);
+        assertThat(rates.take(busy, now)).isNotPositive();
+
+        rates.forgetIdle(now);
+
+        assertThat(rates.size()).isEqualTo(1);
+        assertThat(rates.take(busy, now)).isPositive();
+    }
+}

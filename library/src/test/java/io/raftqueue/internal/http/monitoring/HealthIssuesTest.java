@@ -1,0 +1,102 @@
+package io.raftqueue.internal.http.monitoring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.QueueSettings;
+import io.raftqueue.QueueStats;
+import io.raftqueue.Role;
+import io.raftqueue.http.InMemoryNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What is wrong, in words. */
+class HealthIssuesTest {
+    private static List<String> ofNodes(String leader, boolean otherReachable, String sendsRefused) {
+        return NodeHealth.of(InMemoryNode.status(Role.FOLLOWER, leader, List.of(), false, otherReachable, sendsRefused))
+                .stream()
+                .map(HealthIssue::what)
+                .toList();
+    }
+
+    private static QueueStats queue(
+            String name, long ready, long dead, long ageMillis, UnaryOperator<QueueSettings> settings) {
+        return new QueueStats(
+                name,
+                ready,
+                0,
+                0,
+                0,
+                dead,
+                ready,
+                0,
+                ageMillis,
+                ready + dead,
+                0,
+                0,
+                0,
+                dead,
+                0,
+                0,
+                0,
+                0,
+                settings.apply(QueueSettings.DEFAULTS));
+    }
+
+    private static List<String> ofQueues(Duration still, QueueStats... queues) {
+        return QueueHealth.of(List.of(queues), queue -> still).stream()
+                .map(HealthIssue::what)
+                .toList();
+    }
+
+    @Test
+    void aMemberIsAway() {
+        assertThat(ofNodes("node01", false, "")).contains("node02 is not reached: one more failure stops the queue");
+        assertThat(ofNodes("node01", true, "")).noneMatch(what -> what.contains("node02"));
+    }
+
+    @Test
+    void nobodyLeads() {
+        assertThat(ofNodes(null, false, ""))
+                .contains("There is no leader: sends and receives wait, and node02 is not reached");
+    }
+
+    @Test
+    void disksAreFullAndTheCertificateEnds() {
+        assertThat(ofNodes("node01", true, "nearly full disks: node02"))
+                .containsExactly(
+                        "Sends are refused, receives go on: nearly full disks: node02",
+                        "The certificate of node01 expires soon");
+        assertThat(ofNodes("node01", true, "")).contains("The disk of node01 is nearly full: 0 MiB are free");
+    }
+
+    @Test
+    void aRemovedNodeSaysOnlyThat() {
+        assertThat(NodeHealth.of(InMemoryNode.status(Role.FOLLOWER, null, List.of("removed"), true)))
+                .extracting(HealthIssue::kind)
+                .containsExactly("removed");
+    }
+
+    @Test
+    void aQueueIsFullPausedOrLeftAlone() {
+        assertThat(ofQueues(Duration.ofMinutes(2), queue("full", 5, 0, 0, all -> all.maxMessages(5))))
+                .containsExactly("full is full: sends are refused");
+        assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1, 0, 0, all -> all.paused(true))))
+                .containsExactly("mails is paused: 1 message waiting");
+        assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1_200, 0, 90_000, all -> all)))
+                .containsExactly("Nobody takes from mails: 1,200 messages waiting");
+        assertThat(ofQueues(Duration.ofSeconds(2), queue("mails", 1_200, 0, 90_000, all -> all)))
+                .isEmpty();
+    }
+
+    @Test
+    void manyQueuesWithOneTroubleTakeOneLine() {
+        QueueStats[] many = IntStream.range(1, 1_001)
+                .mapToObj(i -> queue("q" + i, 0, i, 0, all -> all))
+                .toArray(QueueStats[]::new);
+        assertThat(ofQueues(Duration.ZERO, many))
+                .containsExactly("500,500 dead letters in q1000, q999, q998 and 997 more");
+    }
+}

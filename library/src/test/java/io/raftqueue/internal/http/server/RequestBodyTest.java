@@ -1,0 +1,283 @@
+package io.raftqueue.internal.http.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.RaftNode;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.InMemoryNode;
+import io.raftqueue.http.RawHttp;
+import io.raftqueue.internal.http.auth.AccessControl;
+import io.raftqueue.internal.http.routes.RestApi;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.text.HostPort;
+import io.undertow.server.HttpHandler;
+import io.undertow.server.protocol.http.HttpServerConnection;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A body that came at once leaves the reads of its connection resumed. Whatever the client does next, it is served. */
+@Timeout(120)
+class RequestBodyTest {
+    private static final int BUFFER = 16 << 10;
+    private static final String HEAD = " HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\n";
+    private static final String SEND = "POST /queues/q/messages";
+
+    private final InMemoryNode node = new InMemoryNode();
+
+    /** The connection of each request. */
+    private final List<HttpServerConnection> connections = new CopyOnWriteArrayList<>();
+
+    private UndertowServer server = serve(node);
+
+    private UndertowServer serve(RaftNode served) {
+        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.TO_LISTEN_ANYWHERE);
+        Limits limits = Limits.usual(Limits.DEFAULT_BODY_BYTES);
+        var started = UndertowServer.start(
+                served,
+                listen,
+                listen.resolve(),
+                limits,
+                Set.of(),
+                new AccessControl(null, null, false),
+                List.of(new RestApi(served)));
+        HttpHandler router = started.listener().getRootHandler();
+        started.listener().setRootHandler(exchange -> {
+            connections.add((HttpServerConnection) exchange.getConnection());
+            router.handleRequest(exchange);
+        });
+        return started;
+    }
+
+    @AfterEach
+    void nothingIsLeft() {
+        try {
+            until(() -> server.underWay() == 0 && connections.stream().noneMatch(HttpServerConnection::isOpen));
+        } finally {
+            server.close();
+        }
+    }
+
+    private static void until(Callable<Boolean> condition) {
+        await().pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofSeconds(30))
+                .until(condition);
+    }
+
+    private static String request(String line, String body, String... headers) {
+        return line + HEAD + String.join("", headers) + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    private static String chunked(String... chunks) {
+        var request = new StringBuilder(SEND + HEAD + "Transfer-Encoding: chunked\r\n\r\n");
+        for (String chunk : chunks) {
+            request.append(Integer.toHexString(chunk.length()))
+                    .append("\r\n")
+                    .append(chunk)
+                    .append("\r\n");
+        }
+        return request.append("0\r\n\r\n").toString();
+    }
+
+    /** Asked on the I/O thread, so never in the middle of an event. */
+    private boolean readsAreResumed() {
+        HttpServerConnection connection = connections.get(connections.size() - 1);
+        return CompletableFuture.supplyAsync(
+                        connection.getOriginalSourceConduit()::isReadResumed, connection.getIoThread())
+                .join();
+    }
+
+    /** Sends a request with a body that no {@link DisconnectWatcher} looks after. It is answered when the node's lock is free. */
+    private void waitsForTheNode(RawHttp client, String... headers) throws IOException {
+        client.write(request("GET /queues/q/messages", "{}", headers));
+        until(() -> server.underWay() == 1);
+        assertThat(readsAreResumed()).isTrue();
+    }
+
+    private static void isStoredAs(long id, RawHttp.Answer answer) {
+        assertThat(answer.status()).isEqualTo(201);
+        assertThat(answer.text()).matches(".*\"id\":\"?" + id + "\\b.*\\s*");
+    }
+
+    private List<String> stored() {
+        return node.queue("q", PayloadCodec.string()).pollAsync(1_000, Duration.ZERO).join().messages().stream()
+                .map(Message::payload)
+                .toList();
+    }
+
+    /** Else the selector would report them again and again. */
+    @Test
+    void requestsThatComeWhileOneWaitsSuspendTheReadsAndAreAnsweredInOrder() throws IOException {
+        try (var client = new RawHttp(server.address())) {
+            client.write(request(SEND, "a"));
+            isStoredAs(1, client.read());
+            until(() -> server.underWay() == 0);
+            synchronized (node) {
+                waitsForTheNode(client);
+                client.write(request(SEND, "b") + chunked("c") + request(SEND, "d"));
+                until(() -> !readsAreResumed());
+                assertThat(connections).hasSize(2);
+            }
+            assertThat(client.read().status()).isEqualTo(200);
+            for (int id = 2; id <= 4; id++) {
+                isStoredAs(id, client.read());
+            }
+            client.write(request(SEND, "e"));
+            isStoredAs(5, client.read());
+        }
+        assertThat(stored()).containsExactly("a", "b", "c", "d", "e");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "Connection: close\r\n"})
+    void whoClosesItsSideWhileItWaitsGetsItsAnswer(String header) throws IOException {
+        node.queue("q", PayloadCodec.string()).sendAsync("a").join();
+        try (var client = new RawHttp(server.address())) {
+            synchronized (node) {
+                waitsForTheNode(client, header);
+                client.socket.shutdownOutput();
+                until(() -> !readsAreResumed());
+            }
+            assertThat(client.read().status()).isEqualTo(200);
+            assertThat(client.read()).isNull();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Content-Length: 5\r\n\r\nab", "Transfer-Encoding: chunked\r\n\r\n5\r\nab"})
+    void aBodyThatEndsEarlyIsNotCalledMalformed(String rest) throws IOException {
+        try (var client = new RawHttp(server.address())) {
+            client.write(SEND + HEAD + rest);
+            client.socket.shutdownOutput();
+            var answer = client.read();
+            if (answer != null || rest.startsWith("Content-Length")) { // after broken chunks, Undertow hangs up
+                assertThat(answer.status()).isEqualTo(408);
+            }
+        }
+        assertThat(stored()).isEmpty();
+    }
+
+    @Test
+    void aResetWhileItWaitsSuspendsTheReads() throws IOException {
+        synchronized (node) {
+            try (var client = new RawHttp(server.address())) {
+                waitsForTheNode(client);
+                client.socket.setSoLinger(true, 0);
+            }
+            until(() -> !readsAreResumed());
+        }
+    }
+
+    /** A body may end with the first read, the last one in a row, or a later one; and the next request may be behind it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void bodiesThatEndAtEachKindOfReadArriveWhole(boolean pipelined) throws IOException {
+        List<String> bodies = new ArrayList<>();
+        List<String> requests = new ArrayList<>();
+        int head = request(SEND, "x".repeat(BUFFER)).length() - BUFFER;
+        for (int buffers = 1; buffers <= 3; buffers++) {
+            for (int more : new int[] {-head - 1, -head, -head + 1, -1, 0, 1}) {
+                String body = "x".repeat(buffers * BUFFER + more);
+                bodies.addAll(List.of(body, body));
+                requests.addAll(List.of(request(SEND, body), chunked(body)));
+            }
+            bodies.add("y".repeat(buffers));
+            requests.add(chunked("y".repeat(buffers).split("")));
+        }
+        try (var client = new RawHttp(server.address())) {
+            if (pipelined) {
+                client.write(String.join("", requests));
+            }
+            for (int i = 0; i < requests.size(); i++) {
+                if (!pipelined) {
+                    client.write(requests.get(i));
+                }
+                isStoredAs(i + 1, client.read());
+            }
+        }
+        assertThat(stored()).isEqualTo(bodies);
+    }
+
+    @Test
+    void aBodyMayComeLateFromAnyByteOn() throws IOException {
+        long id = 0;
+        try (var client = new RawHttp(server.address())) {
+            for (String request : List.of(request(SEND, "abc"), chunked("ab", "c"))) {
+                for (int cut = request.indexOf("\r\n\r\n") + 4; cut < request.length(); cut++) {
+                    client.write(request.substring(0, cut));
+                    long requests = ++id;
+                    until(() -> connections.size() == requests && readsAreResumed());
+                    client.write(request.substring(cut));
+                    isStoredAs(id, client.read());
+                }
+            }
+        }
+        assertThat(stored()).hasSize((int) id).containsOnly("abc");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClientThatAsksWhetherToContinueMayWaitForTheAnswerOrNot(boolean waits) throws IOException {
+        String request = request(SEND, "abc", "Expect: 100-continue\r\n");
+        int cut = request.length() - (waits ? 3 : 0);
+        try (var client = new RawHttp(server.address())) {
+            for (int id = 1; id <= 3; id++) {
+                client.write(request.substring(0, cut));
+                assertThat(client.read().status()).isEqualTo(100);
+                client.write(request.substring(cut));
+                isStoredAs(id, client.read());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReceiverWithABodyThatLeavesBeforeItsAnswerTakesNothing(boolean resets) throws IOException {
+        node.queue("q", PayloadCodec.string()).sendAsync("a").join();
+        CompletableFuture<Void> taking = node.holdTakes();
+        try (var client = new RawHttp(server.address())) {
+            client.write(request("POST /queues/q/receive", "{}"));
+            until(() -> taking.getNumberOfDependents() == 1);
+            client.socket.setSoLinger(resets, 0);
+        }
+        taking.complete(null);
+        until(() -> server.underWay() == 0 && node.queueStats("q").depth() == 1);
+    }
+
+    @Test
+    void theLongPollOfAClientEndsWithAMessageOrWhenItHangsUp() throws IOException, InterruptedException {
+        byte[] await = new ClientRequest.Await("q", false, 60_000).encoded();
+        String poll = request("POST /client", new String(await, StandardCharsets.ISO_8859_1));
+        try (RaftNode real = RaftNode.temporary()) {
+            real.awaitReady(Duration.ofSeconds(30));
+            server.close();
+            server = serve(real);
+            try (var gone = new RawHttp(server.address())) {
+                gone.write(poll);
+                until(() -> server.underWay() == 1);
+            }
+            until(() -> server.underWay() == 0);
+            try (var client = new RawHttp(server.address())) {
+                client.write(poll);
+                until(() -> server.underWay() == 1);
+                client.write(request(SEND, "b"));
+                real.queue("q", PayloadCodec.string()).send("a");
+                assertThat(client.read().status()).isEqualTo(200);
+                isStoredAs(2, client.read());
+            }
+        }
+    }
+}
