@@ -51,6 +51,7 @@ class RoomsTest {
                 room(INNER + "httpclient..", INNER + "text..", "javax.net.ssl.."),
                 room(INNER + "spi..", API, INNER + "remote..", INNER + "tls.."),
                 room(INNER + "wire.."),
+                room(INNER + "lifecycle.."),
                 room(INNER + "heap.."),
                 room(INNER + "queue..", INNER + "text..", INNER + "wire.."),
                 room(INNER + "consensus..", INNER + "wire.."),
@@ -85,6 +86,7 @@ class RoomsTest {
                 room(
                         INNER + "replica..",
                         API,
+                        INNER + "lifecycle..",
                         INNER + "heap..",
                         INNER + "text..",
                         INNER + "tls..",
@@ -99,6 +101,7 @@ class RoomsTest {
                 room(
                         INNER + "node..",
                         API,
+                        INNER + "lifecycle..",
                         "io.raftqueue.codec..",
                         INNER + "spi..",
                         INNER + "heap..",
@@ -115,6 +118,7 @@ class RoomsTest {
                 room(
                         INNER + "remote..",
                         API,
+                        INNER + "lifecycle..",
                         INNER + "access..",
                         INNER + "httpclient..",
                         INNER + "heap..",

@@ -74,13 +74,13 @@ class CuresOfTheNodeTest {
                 change("node/Handovers", "recalled.add(caller);", "caller.end(why.get());")),
         A_SECOND_CLOSE_RETURNS_AT_ONCE(
                 "node.PutBackTest#aSecondCloseWaitsForTheFirst",
-                change("node/ReplicatedNode", "closeDone.join();", "")),
+                change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),
         LEASES_END_WHILE_THEIR_HANDLERS_WORK(
                 "node.WorkerTest#theShortestLeaseLastsAsLongAsItsHandler",
                 change("node/HandlerLeases", ".forEach(late::add);", ".count();")),
         WHO_HAS_JUST_STARTED_CALLS_RECEIPTS_MADE_UP(
                 "node.LeasesTest#aMemberThatHasJustStartedTakesTheReceiptsOfOthers",
-                change("node/Leases", "return node.replica.secret() != 0", "return node.replica.secret() >= 0")),
+                change("node/Leases", "return node.backend.secret() != 0", "return node.backend.secret() >= 0")),
         NO_LEASE_LASTS_WHERE_HANDLERS_MAY_TAKE_FOREVER(
                 "node.WorkerTest#aHandlerMayTakeForever",
                 change(

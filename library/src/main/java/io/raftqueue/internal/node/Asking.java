@@ -4,7 +4,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Setting;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -30,10 +30,10 @@ record Asking(boolean leases, long leaseMillis) {
     }
 
     /** @param maxBytes 0 for no limit, the only value that members of the first release know */
-    Command command(String queue, int max, long maxBytes, Replica replica) {
+    Command command(String queue, int max, long maxBytes, QueueBackend backend) {
         return leases
                 ? new DeliveryCommand.Lease(
-                        queue, max, maxBytes, leaseMillis, replica.secret() == 0 ? Receipts.newSecret() : 0)
+                        queue, max, maxBytes, leaseMillis, backend.secret() == 0 ? Receipts.newSecret() : 0)
                 : new Command.Take(queue, max, maxBytes);
     }
 }

@@ -4,7 +4,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
@@ -21,7 +21,7 @@ final class Browse implements Iterator<EncodedMessage> {
 
     private static final Set<StoredState> READY = Set.of(StoredState.READY);
 
-    private final Replica replica;
+    private final QueueBackend backend;
     private final String queue;
     private final ArrayDeque<StoredMessage> page = new ArrayDeque<>();
     private final int limit;
@@ -45,8 +45,8 @@ final class Browse implements Iterator<EncodedMessage> {
      * @param pollable whether to leave out those that no poll returns now, because another message of their group is
      *     being handled, or the queue is paused
      */
-    Browse(Replica replica, String queue, int limit, boolean pollable) {
-        this.replica = replica;
+    Browse(QueueBackend backend, String queue, int limit, boolean pollable) {
+        this.backend = backend;
         this.queue = queue;
         this.limit = limit;
         this.pollable = pollable;
@@ -56,11 +56,11 @@ final class Browse implements Iterator<EncodedMessage> {
     private void begin() {
         nextId = 0;
         missed = false;
-        Replica.Messages waiting = lookUp(Math.min(ONE_MOMENT, limit));
+        QueueBackend.Messages waiting = lookUp(Math.min(ONE_MOMENT, limit));
         queueUid = waiting.queueUid();
         add(waiting);
         // Read after the messages, so that it covers them.
-        QueueFigures figures = replica.figures(queue);
+        QueueFigures figures = backend.figures(queue);
         endId = figures == null || figures.uid() != queueUid ? nextId : Math.max(nextId, figures.nextId());
         if (pollable && figures != null && figures.available(false) == 0) {
             page.clear();
@@ -68,11 +68,11 @@ final class Browse implements Iterator<EncodedMessage> {
         }
     }
 
-    private Replica.Messages lookUp(int most) {
-        return Calls.await(replica.messages(queue, READY, nextId, most));
+    private QueueBackend.Messages lookUp(int most) {
+        return Calls.await(backend.messages(queue, READY, nextId, most));
     }
 
-    private void add(Replica.Messages waiting) {
+    private void add(QueueBackend.Messages waiting) {
         for (StoredMessage message : waiting.messages()) {
             if (!pollable || !message.blocked()) {
                 page.add(message);
@@ -101,7 +101,7 @@ final class Browse implements Iterator<EncodedMessage> {
             return true;
         }
         while (page.isEmpty() && nextId < endId) {
-            Replica.Messages waiting = lookUp(pollable ? ONE_MOMENT : Math.min(ONE_MOMENT, limit - found));
+            QueueBackend.Messages waiting = lookUp(pollable ? ONE_MOMENT : Math.min(ONE_MOMENT, limit - found));
             if (waiting.messages().isEmpty() || waiting.queueUid() != queueUid) {
                 return false; // the queue was emptied, or deleted meanwhile
             }
@@ -112,7 +112,7 @@ final class Browse implements Iterator<EncodedMessage> {
     }
 
     private @Nullable EncodedMessage read(StoredMessage stored) {
-        StoredBody read = StoredBody.read(replica, queue, queueUid, READY, stored);
+        StoredBody read = StoredBody.read(backend, queue, queueUid, READY, stored);
         if (read == null) {
             missed = true;
             return null;

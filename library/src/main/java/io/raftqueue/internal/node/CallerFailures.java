@@ -25,7 +25,7 @@ final class CallerFailures {
 
     OutcomeUnknownException unknown(String why) {
         return new OutcomeUnknownException("a message was being taken from queue " + queue
-                + ", and whether it was removed is not known: " + why + ": " + consumers.replica.situationNow());
+                + ", and whether it was removed is not known: " + why + ": " + consumers.backend.situationNow());
     }
 
     /**
@@ -36,7 +36,7 @@ final class CallerFailures {
      */
     RuntimeException notBegun(Caller<?> caller, boolean returning, boolean noMemory) {
 
-        String state = consumers.replica.situationNow();
+        String state = consumers.backend.situationNow();
         Throwable refusal = consumers.returns.refusal(queue);
         if (returning && refusal instanceof StorageFullException) {
             return new StorageFullException(
@@ -44,7 +44,7 @@ final class CallerFailures {
                             + " up, and cannot be stored: " + refusal.getMessage() + ": " + state,
                     refusal);
         }
-        return noMemory && consumers.replica.hasLeader()
+        return noMemory && consumers.backend.hasLeader()
                 ? new OverloadedException(
                         "not applied: nothing more is taken from queue " + queue + " while " + consumers.memory.used()
                                 + " bytes of messages wait for the handlers of this node's callers: " + state)

@@ -30,7 +30,7 @@ final class FetchCommands {
         this.how = how;
         this.consumers = consumers;
 
-        this.boundedLevel = how.command(queue, 1, 1, consumers.replica).level();
+        this.boundedLevel = how.command(queue, 1, 1, consumers.backend).level();
     }
 
     /**
@@ -41,7 +41,7 @@ final class FetchCommands {
      * @return false when there is no memory: {@code callers} are told when some is free again
      */
     boolean submit(Fetch fetch, int wanted, long there, long bytesThere, WaitingCallers callers) {
-        boolean bounded = consumers.replica.formatLevel() >= boundedLevel;
+        boolean bounded = consumers.backend.formatLevel() >= boundedLevel;
         int asked = bounded ? wanted : (int) Math.min(wanted, there);
         long one = Math.max(1, Math.min(consumers.largestMessage, bytesThere));
         long all = asked > there ? LARGEST_BYTES : Math.min(LARGEST_BYTES, bytesThere);
@@ -53,8 +53,8 @@ final class FetchCommands {
         fetch.bytes = bytes;
         fetch.messages = bounded || bytes >= bytesThere ? asked : (int) Math.min(asked, bytes / one);
         long limit = bounded && fetch.messages > 1 ? bytes : 0;
-        fetch.result = Calls.begin(() -> consumers.replica.submit(
-                how.command(queue, fetch.messages, limit, consumers.replica),
+        fetch.result = Calls.begin(() -> consumers.backend.submit(
+                how.command(queue, fetch.messages, limit, consumers.backend),
                 fetch.deadline,
                 (@Nullable Result late) -> callers.answered(fetch, late)));
         return true;
@@ -72,9 +72,9 @@ final class FetchCommands {
             return;
         }
         List<FetchedMessage> atHand =
-                run.count() <= FEW ? FetchedMessage.read(queue, run, consumers.replica, false) : List.of();
+                run.count() <= FEW ? FetchedMessage.read(queue, run, consumers.backend, false) : List.of();
         if (atHand.isEmpty()) {
-            consumers.readers.execute(() -> then.accept(FetchedMessage.read(queue, run, consumers.replica, true)));
+            consumers.readers.execute(() -> then.accept(FetchedMessage.read(queue, run, consumers.backend, true)));
         } else {
             then.accept(atHand);
         }

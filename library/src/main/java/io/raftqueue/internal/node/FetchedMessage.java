@@ -4,7 +4,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,7 +75,7 @@ record FetchedMessage(
      *
      * @param waits whether to wait for the disk; if not, the list is empty unless all can be read without it
      */
-    static List<FetchedMessage> read(String queue, Run run, Replica replica, boolean waits) {
+    static List<FetchedMessage> read(String queue, Run run, QueueBackend backend, boolean waits) {
         Result.Taken taken = run.places();
         var messages = new ArrayList<FetchedMessage>(taken.count());
         for (int i = 0; i < taken.count(); i++) {
@@ -83,7 +83,7 @@ record FetchedMessage(
             MessageBody body = null;
             Throwable unreadable = null;
             try {
-                body = waits ? replica.body(taken.bodyQueue(), at) : replica.bodyAtHand(taken.bodyQueue(), at);
+                body = waits ? backend.body(taken.bodyQueue(), at) : backend.bodyAtHand(taken.bodyQueue(), at);
             } catch (RuntimeException | Error e) { // as without memory: those behind it must not wait for ever
                 unreadable = e;
             }
@@ -93,7 +93,7 @@ record FetchedMessage(
             messages.add(
                     new FetchedMessage(queue, taken.queueUid(), taken.firstId() + i, body, unreadable, run.lease()));
         }
-        replica.wereRead(taken);
+        backend.wereRead(taken);
         return messages;
     }
 

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.ClosedException;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -9,8 +10,7 @@ final class Handle {
     private final String queue;
     private final ReplicatedNode node;
     private final Runnable afterClose;
-    private volatile boolean closing;
-    private volatile boolean closed;
+    private final Lifecycle lifecycle = new Lifecycle();
 
     /** @param afterClose run by each call of {@link #close()}, so that a later call waits for the first one */
     Handle(String queue, ReplicatedNode node, Runnable afterClose) {
@@ -20,15 +20,13 @@ final class Handle {
     }
 
     void checkOpen() {
-        if (closed) {
-            throw closedException();
-        }
+        lifecycle.checkRunning();
     }
 
     /** The exception for calls through this handle, or null while they are allowed. */
     @Nullable
     Supplier<RuntimeException> ended() {
-        return closed ? this::closedException : null;
+        return lifecycle.refusal();
     }
 
     /**
@@ -37,14 +35,15 @@ final class Handle {
      */
     @Nullable
     Supplier<RuntimeException> closing() {
-        return closing ? this::closedException : null;
+        return lifecycle.isClosing() ? this::closedException : null;
     }
 
     void close() {
-        closing = true;
+        lifecycle.beginClose(); // every caller takes all steps, so that each returns after the workers have ended
         node.endWorkers(this);
-        closed = true;
+        lifecycle.stop(this::closedException);
         node.consumers.closed(this, queue, this::closedException);
+        lifecycle.finishClose();
         afterClose.run();
     }
 

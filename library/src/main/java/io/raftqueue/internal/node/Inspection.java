@@ -5,7 +5,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Inspection<T> {
     private final ReplicatedQueue<T> queue;
-    private final Replica replica;
+    private final QueueBackend backend;
 
-    Inspection(ReplicatedQueue<T> queue, Replica replica) {
+    Inspection(ReplicatedQueue<T> queue, QueueBackend backend) {
         this.queue = queue;
-        this.replica = replica;
+        this.backend = backend;
     }
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, as applied here. */
@@ -35,9 +35,9 @@ final class Inspection<T> {
         long end = Long.MAX_VALUE;
         while (shown.size() < limit && from < end) {
             int most = Math.min(Browse.ONE_MOMENT, limit - shown.size()); // the raft thread waits meanwhile
-            Replica.Messages found = Calls.await(replica.messages(queue.name(), wanted, from, most));
+            QueueBackend.Messages found = Calls.await(backend.messages(queue.name(), wanted, from, most));
             for (StoredMessage message : found.messages()) {
-                StoredBody now = StoredBody.read(replica, queue.name(), found.queueUid(), wanted, message);
+                StoredBody now = StoredBody.read(backend, queue.name(), found.queueUid(), wanted, message);
                 if (now != null) { // else it was removed meanwhile
                     shown.add(() -> status(found, now.message(), now.body()));
                 }
@@ -46,13 +46,13 @@ final class Inspection<T> {
             if (found.messages().size() < most) {
                 break;
             }
-            QueueFigures now = replica.figures(queue.name());
+            QueueFigures now = backend.figures(queue.name());
             end = Math.min(end, now == null ? 0 : now.nextId()); // new messages may never end
         }
         return shown.all();
     }
 
-    private MessageStatus<T> status(Replica.Messages found, StoredMessage message, MessageBody body) {
+    private MessageStatus<T> status(QueueBackend.Messages found, StoredMessage message, MessageBody body) {
         MessageBody error = message.errorQueue() == 0 ? null : error(message.errorQueue(), message.errorBody());
         return new MessageStatus<>(
                 queue.decoded(FetchedMessage.encoded(message.id(), body), "it is still in the queue, and"),
@@ -88,7 +88,7 @@ final class Inspection<T> {
     /** Null when the message was requeued or removed meanwhile. */
     private @Nullable MessageBody error(long bodyQueue, long body) {
         try {
-            return replica.body(bodyQueue, body);
+            return backend.body(bodyQueue, body);
         } catch (RuntimeException gone) {
             return null;
         }

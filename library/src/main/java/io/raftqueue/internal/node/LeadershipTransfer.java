@@ -6,30 +6,38 @@ import io.raftqueue.MembershipException.Reason;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.replica.Replica;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Asks the replica to hand over leadership, again and again, until the status shows the new leader. */
 final class LeadershipTransfer {
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final Replica replica;
+    private final Supplier<NodeStatus> currentStatus;
+    private final Consumer<String> handOver;
     private final ScheduledExecutorService timer;
     private final String to;
     private final long deadline;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
 
-    LeadershipTransfer(Replica replica, ScheduledExecutorService timer, String to, long deadline) {
-        this.replica = replica;
+    LeadershipTransfer(
+            Supplier<NodeStatus> currentStatus,
+            Consumer<String> handOver,
+            ScheduledExecutorService timer,
+            String to,
+            long deadline) {
+        this.currentStatus = currentStatus;
+        this.handOver = handOver;
         this.timer = timer;
         this.to = to;
         this.deadline = deadline;
     }
 
     CompletableFuture<Void> begin() {
-        NodeStatus status = replica.status();
+        NodeStatus status = currentStatus.get();
         MemberStatus next = status.members().stream()
                 .filter(member -> member.id().equals(to))
                 .findFirst()
@@ -41,7 +49,7 @@ final class LeadershipTransfer {
         } else if (status.leaderId() == null) {
             done.completeExceptionally(new NoLeaderException(
                     "not applied: there is no leader that could hand over; the members elect one by themselves"));
-        } else if (!replica.id().equals(status.leaderId())) {
+        } else if (!status.id().equals(status.leaderId())) {
             refuse("only the leader can hand over, and that is " + status.leaderId() + ": ask it");
         } else if (!next.voter()) {
             refuse(to + " has no vote yet: retry when it has caught up");
@@ -58,18 +66,18 @@ final class LeadershipTransfer {
     }
 
     private void look() {
-        NodeStatus status = replica.status();
+        NodeStatus status = currentStatus.get();
         String leader = status.leaderId();
         if (to.equals(leader)) {
             done.complete(null);
-        } else if (leader != null && !leader.equals(replica.id())) {
+        } else if (leader != null && !leader.equals(status.id())) {
             done.completeExceptionally(
                     new MembershipException(Reason.CONFLICT, leader + " was elected meanwhile: ask it"));
         } else if (System.nanoTime() - deadline >= 0) {
             done.completeExceptionally(new OutcomeUnknownException(
                     to + " did not become the leader in time, and may still; repeating it is safe (" + status + ")"));
         } else {
-            replica.handOver(to);
+            handOver.accept(to);
             var unused = timer.schedule(this::look, LOOK_AGAIN_NANOS, TimeUnit.NANOSECONDS);
         }
     }

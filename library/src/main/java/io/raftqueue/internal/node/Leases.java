@@ -217,9 +217,9 @@ final class Leases<T> {
      * up first, or it would refuse valid ones.
      */
     private <V> CompletableFuture<V> reading(Supplier<CompletableFuture<V>> then) {
-        return node.replica.secret() != 0
+        return node.backend.secret() != 0
                 ? then.get()
-                : node.replica
+                : node.backend
                         .readBarrier(queue.name(), queue.deadline())
                         .thenComposeAsync(upToDate -> then.get(), node.threads);
     }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.replica.QueueBackend;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -14,7 +15,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The callers of this node that want messages, by queue, and what they share. A queue without callers uses no memory.
@@ -24,7 +24,7 @@ final class LocalConsumers {
     private static final long PUT_BACK_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    final Replica replica;
+    final QueueBackend backend;
     final ScheduledExecutorService timer;
 
     /** Threads that read taken messages and never run users' code. */
@@ -43,26 +43,26 @@ final class LocalConsumers {
 
     private volatile int sweepAt = 64;
 
-    /** The exception for all callers after the end of the node, in new lines, too. */
-    volatile @Nullable Supplier<RuntimeException> ended;
+    /** Stopped when callers are refused, in new lines too; closed when the backend gives no more answers. */
+    final Lifecycle lifecycle = new Lifecycle();
 
     /** @param clock {@link System#nanoTime()}, except in tests */
     LocalConsumers(
-            Replica replica,
+            QueueBackend backend,
             ScheduledExecutorService timer,
             Executor readers,
             LongSupplier clock,
             int largestMessage,
             FetchedBytes memory) {
-        this.replica = replica;
+        this.backend = backend;
         this.timer = timer;
         this.readers = readers;
         this.clock = clock;
         this.largestMessage = largestMessage;
         this.memory = memory;
-        this.returns = new Returns(replica, timer);
-        replica.onArrival(queue -> of(queue).forEach(WaitingCallers::next));
-        replica.onRefusal((queue, why) -> of(queue).forEach(callers -> callers.stop(caller -> caller.waits, why)));
+        this.returns = new Returns(backend, timer, lifecycle);
+        backend.onArrival(queue -> of(queue).forEach(WaitingCallers::next));
+        backend.onRefusal((queue, why) -> of(queue).forEach(callers -> callers.stop(caller -> caller.waits, why)));
     }
 
     private Collection<WaitingCallers> of(String queue) {
@@ -109,7 +109,9 @@ final class LocalConsumers {
 
     /** Accepts no more callers and begins no more takes. Those in flight may still serve their callers. */
     void end(Supplier<RuntimeException> why) {
-        ended = ended == null ? why : ended;
+        if (!lifecycle.isStopped()) { // a failure says more than the close that follows it
+            lifecycle.stop(why);
+        }
         lines.values().forEach(callers -> callers.stop(caller -> true, why));
     }
 
@@ -141,6 +143,7 @@ final class LocalConsumers {
     /** The replica gives no more answers: fails all callers. */
     void abandon(Supplier<RuntimeException> why) {
         lines.values().forEach(callers -> callers.abandon(why));
+        lifecycle.finishClose();
         returns.close();
     }
 }

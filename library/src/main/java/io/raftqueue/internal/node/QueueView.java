@@ -135,7 +135,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
                 }
                 throw new NoLeaderException("not applied: nothing could be sent to " + queue + " within "
                         + TimeText.of(unit.toMillis(timeout)) + ": "
-                        + node.replica.situationNow());
+                        + node.backend.situationNow());
             }
             LockSupport.parkNanos(this, Math.min(LOOK_NANOS, left));
             if (Thread.interrupted()) {
@@ -159,13 +159,13 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
     }
 
     private boolean mayBeSent(int bytes) {
-        QueueFigures now = node.replica.figures(queue.name());
+        QueueFigures now = node.backend.figures(queue.name());
         return hasLeader()
                 && (now == null || (now.room() > 0 && (now.maxBytes() == 0 || bytes <= now.maxBytes() - now.bytes())));
     }
 
     private boolean hasLeader() {
-        return node.replica.hasLeader();
+        return node.backend.hasLeader();
     }
 
     @Override
@@ -196,7 +196,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
 
     @Override
     public int remainingCapacity() {
-        QueueFigures figures = node.replica.figures(queue.name());
+        QueueFigures figures = node.backend.figures(queue.name());
         return figures == null ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, figures.room());
     }
 

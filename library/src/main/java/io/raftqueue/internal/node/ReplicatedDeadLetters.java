@@ -32,7 +32,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     @Override
     public long size() {
         queue.upToDate();
-        QueueFigures figures = node.replica.figures(queue.name());
+        QueueFigures figures = node.backend.figures(queue.name());
         return figures == null ? 0 : figures.deliveries().dead();
     }
 
@@ -101,7 +101,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
 
     /** Does not decode the message: perhaps it is a dead letter because nobody can. */
     private boolean isDead(long id) {
-        List<StoredMessage> first = Calls.await(node.replica.messages(queue.name(), Inspection.stored(DEAD), id, 1))
+        List<StoredMessage> first = Calls.await(node.backend.messages(queue.name(), Inspection.stored(DEAD), id, 1))
                 .messages();
         return !first.isEmpty() && first.get(0).id() == id;
     }

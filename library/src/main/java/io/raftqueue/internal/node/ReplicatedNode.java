@@ -17,15 +17,19 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.Role;
 import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.replica.ClusterMember;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.Replica;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.NodeInternals;
@@ -44,7 +48,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -54,7 +57,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The API's node over a {@link Replica}: queue handles, their callers, listeners, and threads for users' futures. */
+/** The API's node over a {@link QueueBackend}: queue handles, their callers, listeners, and threads for users' futures. */
 public final class ReplicatedNode implements RaftNode, NodeInternals {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -63,7 +66,11 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     final NodeOptions options;
     final NodeThreads threads;
     private final ListenerRelay relay;
-    final Replica replica;
+    final QueueBackend backend;
+
+    /** Null for a client, whose queues expose this object by {@link RaftQueue#node}. */
+    private final @Nullable ClusterMember member;
+
     private final HeapShare taken;
     final LocalConsumers consumers;
 
@@ -82,12 +89,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     final Map<Thread, HandlingWorker<?>> handlers = new ConcurrentHashMap<>();
 
     private final List<Runnable> whenClosed = new CopyOnWriteArrayList<>();
-    private final AtomicBoolean closed = new AtomicBoolean();
-    private final CompletableFuture<Void> closeDone = new CompletableFuture<>();
-    private volatile @Nullable Thread closer;
-
-    /** The exception for calls after the end of this node. */
-    private volatile @Nullable Supplier<RuntimeException> ended;
+    private final Lifecycle lifecycle = new Lifecycle();
 
     /**
      * Callers that wait for room in a queue try one after the other. Queues share these locks, held for one send each.
@@ -95,22 +97,23 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     private final List<Lock> turnsOfSenders =
             Stream.<Lock>generate(() -> new ReentrantLock(true)).limit(16).toList();
 
-    private ReplicatedNode(NodeOptions options, Function<NodeOptions, Replica> opener, long memoryForTaken) {
+    private ReplicatedNode(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long memoryForTaken) {
         this.options = options;
         this.threads = new NodeThreads(options.id());
         this.relay = new ListenerRelay(options.listeners(), threads.named("listeners"), this::failed);
         try {
-            this.replica = opener.apply(options.withListeners(List.of(relay)));
+            this.backend = opener.apply(options.withListeners(List.of(relay)));
         } catch (RuntimeException | Error e) {
             relay.close();
             threads.close();
             throw e;
         }
-        this.receipts = new Receipts(replica::secret);
+        this.member = backend instanceof ClusterMember local ? local : null;
+        this.receipts = new Receipts(backend::secret);
 
         this.taken = HeapBudget.ofThisProcess().share();
         this.consumers = new LocalConsumers(
-                replica,
+                backend,
                 threads.timer,
                 threads.readers(),
                 System::nanoTime,
@@ -124,7 +127,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      *
      * @param opener makes the replica
      */
-    public static ReplicatedNode over(NodeOptions options, Function<NodeOptions, Replica> opener) {
+    public static ReplicatedNode over(NodeOptions options, Function<NodeOptions, QueueBackend> opener) {
         return start(options, opener, memoryForTaken());
     }
 
@@ -142,7 +145,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      *
      * @param memoryForTaken the most bytes of taken messages that have not reached their callers yet
      */
-    static ReplicatedNode start(NodeOptions options, Function<NodeOptions, Replica> opener, long memoryForTaken) {
+    static ReplicatedNode start(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long memoryForTaken) {
         return new ReplicatedNode(options, opener, memoryForTaken);
     }
 
@@ -163,12 +166,12 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public String id() {
-        return replica.id();
+        return backend.id();
     }
 
     @Override
     public @Nullable NodeTls tls() {
-        return replica.tls();
+        return member == null ? null : member.tls();
     }
 
     @Override
@@ -185,7 +188,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     public synchronized ClientService clientService() {
         ClientService service = clientService;
         if (service == null) {
-            service = new ClientService(replica, options, threads.timer, threads.readers());
+            service = new ClientService(backend, this::status, options, threads.timer, threads.readers());
             clientService = service;
         }
         return service;
@@ -205,7 +208,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public List<QueueStats> queues() {
-        return replica.allFigures().stream()
+        return backend.allFigures().stream()
                 .map(this::stats)
                 .sorted(Comparator.comparing(QueueStats::name))
                 .toList();
@@ -213,7 +216,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public @Nullable QueueStats queueStats(String name) {
-        QueueFigures figures = replica.figures(name);
+        QueueFigures figures = backend.figures(name);
         return figures == null ? null : stats(figures);
     }
 
@@ -264,13 +267,45 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public CompletableFuture<Boolean> deleteQueue(String name, Duration deadline) {
-        return offEngine(replica.submit(new Command.DeleteQueue(name), deadline(deadline))
+        return offEngine(backend.submit(new Command.DeleteQueue(name), deadline(deadline))
                 .thenApply(result -> result instanceof Result.Deleted deleted && deleted.existed()));
     }
 
     @Override
     public NodeStatus status() {
-        return replica.status();
+        return member == null ? clientStatus() : member.status();
+    }
+
+    /** {@link NodeStatus} has no role for a client; released versions report a follower without a cluster. */
+    private NodeStatus clientStatus() {
+        List<String> notReady = backend.notReady();
+        return new NodeStatus(
+                id(),
+                null,
+                lifecycle.isClosed() ? Role.SHUTDOWN : Role.FOLLOWER,
+                null,
+                null,
+                null,
+                0,
+                0,
+                0,
+                0,
+                List.of(),
+                notReady,
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                notReady.isEmpty() ? null : notReady.get(0),
+                false,
+                false);
+    }
+
+    private ClusterMember member() {
+        if (member == null) {
+            throw new UnsupportedOperationException(
+                    "a client is no member: ask a node of the cluster, or its operators");
+        }
+        return member;
     }
 
     /**
@@ -278,28 +313,30 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      * certificates, that needs no token: the name in its own certificate is enough.
      */
     public void askToJoin(String raftAddress) {
-        replica.askToJoin(raftAddress);
+        member().askToJoin(raftAddress);
     }
 
     @Override
     public CompletableFuture<JoinOutcome> join(String id, String raftAddress, Duration deadline) {
-        return offEngine(replica.join(id, raftAddress, deadline(deadline)));
+        return offEngine(member().join(id, raftAddress, deadline(deadline)));
     }
 
     @Override
     public CompletableFuture<Void> remove(String id, boolean force, Duration deadline) {
-        return offEngine(replica.remove(id, force, deadline(deadline)));
+        return offEngine(member().remove(id, force, deadline(deadline)));
     }
 
     @Override
     public CompletableFuture<Void> lead(String id, Duration deadline) {
         checkRunning();
-        CompletableFuture<Void> done = new LeadershipTransfer(replica, threads.timer, id, deadline(deadline)).begin();
+        CompletableFuture<Void> done = new LeadershipTransfer(
+                        this::status, to -> member().handOver(to), threads.timer, id, deadline(deadline))
+                .begin();
         Runnable end = () -> done.completeExceptionally(
                 new OutcomeUnknownException("node " + id() + " closes, and hands over to any member"));
         whenClosed.add(end);
         Calls.whenDone(done, (nothing, failure) -> whenClosed.remove(end));
-        if (closed.get()) {
+        if (lifecycle.isClosing()) {
             end.run();
         }
         return offEngine(done);
@@ -307,16 +344,16 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public CompletableFuture<Void> snapshot() {
-        return offEngine(replica.snapshot());
+        return offEngine(member().snapshot());
     }
 
     /** A node that lags would have an old snapshot: so it catches up first, and then writes one. */
     @Override
     public void backup(OutputStream to) throws IOException, InterruptedException {
         checkRunning();
-        Calls.awaitInterruptibly(replica.readBarrier(deadline(options.deadline())));
-        Calls.awaitInterruptibly(replica.snapshot());
-        replica.backup(to);
+        Calls.awaitInterruptibly(backend.readBarrier(deadline(options.deadline())));
+        Calls.awaitInterruptibly(member().snapshot());
+        member().backup(to);
     }
 
     @Override
@@ -327,20 +364,20 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             RaftQueueException failure = null;
             try {
                 // A node that seems ready has time to confirm it, also at the end.
-                long end = System.nanoTime() + (replica.status().ready() ? CONFIRM_NANOS : 0);
-                Calls.awaitInterruptibly(replica.readBarrier(end - deadline > 0 ? end : deadline));
+                long end = System.nanoTime() + (status().ready() ? CONFIRM_NANOS : 0);
+                Calls.awaitInterruptibly(backend.readBarrier(end - deadline > 0 ? end : deadline));
             } catch (NodeFailedException | ClosedException | NotAllowedException e) {
                 throw e;
             } catch (RaftQueueException e) {
                 failure = e;
             }
-            NodeStatus status = replica.status();
+            NodeStatus status = status();
             if (failure == null && status.ready()) {
                 return;
             }
             if (System.nanoTime() - deadline >= 0) {
                 String reasons = status.ready() ? "no leader confirmed it" : String.join("; ", status.notReady());
-                String message = "not ready: " + reasons + ": " + replica.situationNow() + ", after "
+                String message = "not ready: " + reasons + ": " + backend.situationNow() + ", after "
                         + TimeText.about(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
                 throw failure == null ? new NoLeaderException(message) : new NoLeaderException(message, failure);
             }
@@ -350,7 +387,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public <T> T unwrap(Class<T> type) {
-        T inner = replica.unwrap(type, threads);
+        T inner = member == null ? null : member.unwrap(type, threads);
         if (inner == null) {
             throw new IllegalArgumentException(
                     this + " has no " + type.getName() + ": a member has an org.jgroups.raft.RaftHandle");
@@ -379,35 +416,34 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     private void close(boolean inGoodOrder) {
-        if (!closed.compareAndSet(false, true)) {
-            Thread caller = Thread.currentThread();
-            if (closer != caller && !handlers.containsKey(caller)) { // else this closing calls it, or waits for it
-                closeDone.join();
+        if (!lifecycle.beginClose()) {
+            if (!handlers.containsKey(Thread.currentThread())) { // the first close waits for handlers
+                lifecycle.awaitClosed();
             }
             return;
         }
-        closer = Thread.currentThread();
+
         Supplier<RuntimeException> why = this::closedException;
         try {
             if (inGoodOrder) {
                 endWorkers(handle -> true);
             }
-            ended = why;
+            lifecycle.stop(why);
             whenClosed.forEach(Runnable::run);
             consumers.end(why);
 
             if (inGoodOrder) {
                 consumers.finish(why);
-                replica.close();
+                backend.close();
             } else {
-                replica.crash();
+                backend.crash();
             }
         } finally {
             consumers.abandon(why);
             relay.close();
             threads.close();
             taken.close();
-            closeDone.complete(null);
+            lifecycle.finishClose();
         }
     }
 
@@ -418,7 +454,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     private void failed(Throwable cause) {
         Supplier<RuntimeException> why = () -> new NodeFailedException(
                 "node " + options.id() + " stopped for good: " + cause + "; close it, and see its log", cause);
-        ended = why;
+        lifecycle.stop(why);
         var unused = started.thenAccept(callers -> {
             callers.end(why);
             callers.abandon(why);
@@ -427,10 +463,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     /** Throws the exception that calls get if the node is closed or has failed. */
     void checkRunning() {
-        Supplier<RuntimeException> why = ended;
-        if (why != null) {
-            throw why.get();
-        }
+        lifecycle.checkRunning();
     }
 
     /**
@@ -444,7 +477,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         itself.complete(worker);
         workers.put(worker, handle);
         // Check only now, because closing sets its flag first and then looks for workers.
-        Supplier<RuntimeException> refusal = closed.get() ? this::closedException : handle.closing();
+        Supplier<RuntimeException> refusal = lifecycle.isClosing() ? this::closedException : handle.closing();
         if (refusal != null) {
             worker.close();
             throw refusal.get();
@@ -474,7 +507,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     long depth(String queue) {
-        QueueFigures figures = replica.figures(queue);
+        QueueFigures figures = backend.figures(queue);
         return figures == null ? 0 : figures.depth();
     }
 
@@ -483,7 +516,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     QueueFigures.Settings settingValues(String queue) {
-        QueueFigures figures = replica.figures(queue);
+        QueueFigures figures = backend.figures(queue);
         return figures == null ? QueueFigures.Settings.INITIAL : figures.settings();
     }
 
@@ -492,7 +525,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      * before it submits, and something may change in between.
      */
     boolean stateDecides() {
-        return replica.formatLevel() >= CommandCodec.THIRD_LEVEL;
+        return backend.formatLevel() >= CommandCodec.THIRD_LEVEL;
     }
 
     /** @param number see {@link Payloads#which} */
@@ -516,7 +549,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             case QUEUE_FULL -> full(queue);
             case TOO_MANY_QUEUES ->
                 new QueueFullException("queue " + queue + " was not created: there are "
-                        + replica.allFigures().size() + " queues, as many as there may be; delete one");
+                        + backend.allFigures().size() + " queues, as many as there may be; delete one");
             case KEY_REUSED ->
                 new KeyReusedException("nothing was sent to queue " + queue
                         + ": " + (number == 0 ? "its key" : "the key of " + Payloads.which(number, ""))
@@ -533,11 +566,11 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     private QueueFullException full(String queue) {
-        QueueFigures figures = replica.figures(queue);
+        QueueFigures figures = backend.figures(queue);
         relay.queueFull(queue);
         return new QueueFullException("queue " + queue + " is full: "
                 + (figures == null ? "it was deleted since" : figures.load())
-                + "; nothing was stored: take or purge some, or raise the limit. " + replica.situationNow());
+                + "; nothing was stored: take or purge some, or raise the limit. " + backend.situationNow());
     }
 
     private <V extends @Nullable Object> CompletableFuture<V> offEngine(CompletableFuture<V> inner) {

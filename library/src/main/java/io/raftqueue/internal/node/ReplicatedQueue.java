@@ -253,7 +253,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     CompletableFuture<Result> submit(Command command, UnaryOperator<Command> place) {
         Command numbered = place.apply(command);
-        CompletableFuture<Result> answer = node.replica.submit(numbered, deadline());
+        CompletableFuture<Result> answer = node.backend.submit(numbered, deadline());
         return numbered == command ? answer : answer.thenApply(this::ofRequest);
     }
 
@@ -474,7 +474,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             throw new IllegalArgumentException("limit is " + limit + ": it is 0 or more");
         }
         upToDate();
-        return new Inspection<>(this, node.replica).messages(states, fromId, limit);
+        return new Inspection<>(this, node.backend).messages(states, fromId, limit);
     }
 
     @Override
@@ -520,7 +520,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             throw new IllegalArgumentException("limit is " + limit + ": it is 0 or more");
         }
         upToDate();
-        return new Browse(node.replica, name, limit, pollable);
+        return new Browse(node.backend, name, limit, pollable);
     }
 
     /** Throws the exception that a call would get if this handle or its node is closed. */
@@ -543,7 +543,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     /** How many messages a poll could return, one after the other, at a moment during the call. */
     long pollable() {
         upToDate();
-        return Asking.ready(Asking.TAKE, node.replica.figures(name));
+        return Asking.ready(Asking.TAKE, node.backend.figures(name));
     }
 
     /** As {@link #putBack}, and waits until they are back, as long as a call may take: or a size would not show them. */
@@ -564,7 +564,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     /** Waits until this replica has applied all that was acknowledged before this call. */
     void upToDate() {
         handle.checkOpen();
-        Calls.await(node.replica.readBarrier(name, deadline()));
+        Calls.await(node.backend.readBarrier(name, deadline()));
     }
 
     @Override

@@ -4,12 +4,13 @@ import io.raftqueue.ClosedException;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Causes;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +37,9 @@ final class Returns {
     /** The replica tries for as long as it runs. */
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
 
-    private final Replica replica;
+    private final QueueBackend backend;
     private final ScheduledExecutorService timer;
+    private final Lifecycle lifecycle;
 
     /** For each return of taken messages: whom to tell of its end, and how many messages it has. */
     private final Map<Consumer<Boolean>, Integer> pending = new ConcurrentHashMap<>();
@@ -45,11 +47,10 @@ final class Returns {
     /** By queue: why its messages cannot be put back yet. */
     private final Map<String, Throwable> refusals = new ConcurrentHashMap<>();
 
-    private volatile boolean closed;
-
-    Returns(Replica replica, ScheduledExecutorService timer) {
-        this.replica = replica;
+    Returns(QueueBackend backend, ScheduledExecutorService timer, Lifecycle lifecycle) {
+        this.backend = backend;
         this.timer = timer;
+        this.lifecycle = lifecycle;
     }
 
     /**
@@ -82,7 +83,7 @@ final class Returns {
         }
         var known = new AtomicBoolean();
         CompletableFuture<Result> result = Calls.begin(() ->
-                replica.submit(command, System.nanoTime() + NO_DEADLINE_NANOS, (@Nullable Result late) -> {
+                backend.submit(command, System.nanoTime() + NO_DEADLINE_NANOS, (@Nullable Result late) -> {
                     if (known.compareAndSet(false, true)) {
                         answered(messages, done, late);
                     }
@@ -148,10 +149,10 @@ final class Returns {
                 readable.stream()
                         .map(message -> new Command.Returned(message.id(), body(message)))
                         .toList());
-        if (replica.formatLevel() >= putBack.level()) {
+        if (backend.formatLevel() >= putBack.level()) {
             return putBack;
         }
-        QueueFigures figures = replica.figures(queue);
+        QueueFigures figures = backend.figures(queue);
         return figures == null || figures.uid() != queueUid
                 ? null // deleted since
                 : new Command.SendAll(
@@ -192,7 +193,7 @@ final class Returns {
         } else if (!(failure instanceof ClosedException || failure instanceof NodeFailedException)) {
             refusals.put(messages.get(0).queue(), failure);
             retry(messages, done);
-        } else if (closed) { // else close() reports it
+        } else if (lifecycle.isClosed()) { // else close() reports it
             done.accept(false);
         }
     }
@@ -209,7 +210,7 @@ final class Returns {
 
     /** The node closes: reports the messages that could not be put back, also to those who wait for that. */
     void close() {
-        closed = true;
+
         int left = pending.values().stream().mapToInt(messages -> messages).sum();
         List.copyOf(pending.keySet()).forEach(done -> done.accept(false));
         if (left > 0) {
@@ -217,7 +218,7 @@ final class Returns {
                     "{} messages that were taken reached no caller, and the cluster did not take them back before node {}"
                             + " ended: they are lost",
                     left,
-                    replica.id());
+                    backend.id());
         }
     }
 }

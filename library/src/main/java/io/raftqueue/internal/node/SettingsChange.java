@@ -29,7 +29,7 @@ final class SettingsChange {
     }
 
     CompletableFuture<Void> submit() {
-        return node.replica
+        return node.backend
                 .readBarrier(queue, deadline)
                 .thenComposeAsync(upToDate -> propose(), this::onItsOwnThread)
                 .thenApply(result -> {
@@ -61,12 +61,12 @@ final class SettingsChange {
         if (expiresFirst && (changed.containsKey(Setting.DELAY) || changed.containsKey(Setting.TIME_TO_LIVE))) {
             throw expiresFirst();
         }
-        int common = node.replica.formatLevel();
+        int common = node.backend.formatLevel();
         Map<Setting, Long> limits =
                 Map.of(Setting.MAX_MESSAGES, then.maxMessages(), Setting.MAX_BYTES, then.maxBytes());
         if (common == CommandCodec.FIRST_LEVEL && limits.keySet().containsAll(changed.keySet())) {
             changed.putAll(limits); // an older member knows both or none
         }
-        return node.replica.submit(new Command.Configure(queue, changed), deadline);
+        return node.backend.submit(new Command.Configure(queue, changed), deadline);
     }
 }

@@ -3,7 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -23,13 +23,13 @@ record StoredBody(StoredMessage message, MessageBody body) {
      * @throws RuntimeException when it is there and cannot be read
      */
     static @Nullable StoredBody read(
-            Replica replica, String queue, long queueUid, Set<StoredState> states, StoredMessage found) {
+            QueueBackend backend, String queue, long queueUid, Set<StoredState> states, StoredMessage found) {
         StoredMessage message = found;
         while (true) {
             try {
-                return new StoredBody(message, replica.body(message.bodyQueue(), message.body()));
+                return new StoredBody(message, backend.body(message.bodyQueue(), message.body()));
             } catch (RuntimeException e) {
-                StoredMessage now = find(replica, queue, queueUid, states, found.id());
+                StoredMessage now = find(backend, queue, queueUid, states, found.id());
                 if (now == null) {
                     return null;
                 }
@@ -42,8 +42,8 @@ record StoredBody(StoredMessage message, MessageBody body) {
     }
 
     private static @Nullable StoredMessage find(
-            Replica replica, String queue, long queueUid, Set<StoredState> states, long id) {
-        Replica.Messages now = Calls.await(replica.messages(queue, states, id, 1));
+            QueueBackend backend, String queue, long queueUid, Set<StoredState> states, long id) {
+        QueueBackend.Messages now = Calls.await(backend.messages(queue, states, id, 1));
         List<StoredMessage> first = now.messages();
         return now.queueUid() == queueUid && !first.isEmpty() && first.get(0).id() == id ? first.get(0) : null;
     }

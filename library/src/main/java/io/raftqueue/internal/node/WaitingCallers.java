@@ -85,7 +85,7 @@ final class WaitingCallers {
     boolean enter(Caller<?> caller, long waitNanos) {
         return change(outside -> {
             Supplier<RuntimeException> ended = caller.handle.ended();
-            Supplier<RuntimeException> refusal = ended != null ? ended : consumers.ended;
+            Supplier<RuntimeException> refusal = ended != null ? ended : consumers.lifecycle.refusal();
             if (refusal != null) {
                 outside.add(() -> caller.fail(refusal.get()));
             } else {
@@ -143,12 +143,12 @@ final class WaitingCallers {
         noMemory = false;
         // The messages of a cancelled fetch go back first: otherwise others would overtake them.
         if (!paused && fetches.cancelled == 0 && line.firstUncovered != null) {
-            QueueFigures figures = consumers.replica.figures(queue);
+            QueueFigures figures = consumers.backend.figures(queue);
             long there = Asking.ready(how, figures);
             if (there > fetches.messages && !gathers()) {
                 propose(there - fetches.messages, figures == null ? 0 : figures.bytes(), outside);
             } else if (there == 0 && handovers.returning() == 0) {
-                outside.add(() -> consumers.replica.awaited(queue, how.leases()));
+                outside.add(() -> consumers.backend.awaited(queue, how.leases()));
                 checkEmpty(outside);
             }
         }
@@ -231,7 +231,7 @@ final class WaitingCallers {
         for (Caller<?> caller : notWaiting) {
             caller.checking = true;
             outside.add(() -> Calls.whenDone(
-                    consumers.replica.readBarrier(queue, caller.due), (done, failure) -> checked(caller, failure)));
+                    consumers.backend.readBarrier(queue, caller.due), (done, failure) -> checked(caller, failure)));
         }
         notWaiting.clear();
     }
@@ -257,7 +257,7 @@ final class WaitingCallers {
     /** Whether this replica shows no message, and none is on its way back. */
     private boolean isEmpty() {
         return handovers.returning() + fetches.cancelled == 0
-                && Asking.ready(how, consumers.replica.figures(queue)) == 0;
+                && Asking.ready(how, consumers.backend.figures(queue)) == 0;
     }
 
     /** Handles the result of a fetch, which is null when it will never be known. May run on the replica's threads. */

@@ -1,6 +1,6 @@
 /**
  * The public API over a replica. Users hold a {@link io.raftqueue.internal.node.ReplicatedNode} and its
- * {@code ReplicatedQueue}s. Below them is one {@link io.raftqueue.internal.replica.Replica}, which applies commands and
+ * {@code ReplicatedQueue}s. Below them is one {@link io.raftqueue.internal.replica.QueueBackend}, which applies commands and
  * answers.
  *
  * <p>A send, an ack or a change of settings is one command: {@code ReplicatedQueue} or {@code Leases} submits it, and

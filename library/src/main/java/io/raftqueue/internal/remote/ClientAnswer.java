@@ -5,7 +5,7 @@ import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.ResultCodec;
 import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a server answers to a client.
  *
- * @param level see {@link Replica#formatLevel}
- * @param secret see {@link Replica#secret}
+ * @param level see {@link QueueBackend#formatLevel}
+ * @param secret see {@link QueueBackend#secret}
  * @param leader the HTTP address of the leader, empty if it is not known
  * @param situation the server's status in one line; empty if the request was no look
  * @param queues the queues that the request was about, as they are now; null for one that does not exist
@@ -40,7 +40,7 @@ record ClientAnswer(
         List<@Nullable Result> results,
         Map<Integer, ClientFailure> failures,
         List<Body> bodies,
-        Replica.@Nullable Messages messages) {
+        QueueBackend.@Nullable Messages messages) {
 
     /**
      * A message as {@link io.raftqueue.internal.queue.MessageCodec} writes it.
@@ -94,7 +94,7 @@ record ClientAnswer(
         return out.toByteArray();
     }
 
-    private static void write(Replica.Messages messages, WireWriter out) {
+    private static void write(QueueBackend.Messages messages, WireWriter out) {
         out.putVarint(messages.queueUid())
                 .putVarint(messages.clusterTime())
                 .putVarint(messages.members().size());
@@ -136,12 +136,12 @@ record ClientAnswer(
         for (int i = 0; i < count; i++) {
             bodies.add(new Body(in.getNumber("body queue"), in.getNumber("id of a body"), in.getBytes("body")));
         }
-        Replica.Messages messages = in.getFlag() ? messages(in) : null;
+        QueueBackend.Messages messages = in.getFlag() ? messages(in) : null;
         in.end();
         return new ClientAnswer(level, secret, leader, situation, queues, results, failures, bodies, messages);
     }
 
-    private static Replica.Messages messages(WireReader in) {
+    private static QueueBackend.Messages messages(WireReader in) {
         long uid = in.getNumber("queue uid");
         long time = in.getNumber("cluster time");
         Map<UUID, String> members = new HashMap<>();
@@ -153,6 +153,6 @@ record ClientAnswer(
         for (int i = 0; i < count; i++) {
             messages.add(FiguresCodec.readMessage(in));
         }
-        return new Replica.Messages(uid, messages, time, members);
+        return new QueueBackend.Messages(uid, messages, time, members);
     }
 }

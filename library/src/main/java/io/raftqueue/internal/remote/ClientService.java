@@ -16,7 +16,7 @@ import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.remote.ClientAnswer.Body;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,6 +34,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** What a node does for clients of this library. Thread-safe; never blocks its caller. */
@@ -56,7 +57,8 @@ public final class ClientService {
 
     private static final int MOST_LISTED = 4_096;
 
-    private final Replica replica;
+    private final QueueBackend backend;
+    private final Supplier<NodeStatus> currentStatus;
     private final NodeOptions options;
     private final Executor readers;
     private final WaitingClients arrivals;
@@ -67,11 +69,17 @@ public final class ClientService {
      * @param options of the node, with the limits of a message and of a batch
      * @param readers threads that may wait for the disk
      */
-    public ClientService(Replica replica, NodeOptions options, ScheduledExecutorService timer, Executor readers) {
-        this.replica = replica;
+    public ClientService(
+            QueueBackend backend,
+            Supplier<NodeStatus> currentStatus,
+            NodeOptions options,
+            ScheduledExecutorService timer,
+            Executor readers) {
+        this.backend = backend;
+        this.currentStatus = currentStatus;
         this.options = options;
         this.readers = readers;
-        this.arrivals = new WaitingClients(replica, timer);
+        this.arrivals = new WaitingClients(backend, timer);
     }
 
     /**
@@ -188,7 +196,7 @@ public final class ClientService {
     /** What the replica throws, such as an error without memory, fails each of them: the client hears of it. */
     private List<CompletableFuture<Result>> submit(List<Command> commands, long deadline) {
         try {
-            return replica.submitTogether(commands, deadline);
+            return backend.submitTogether(commands, deadline);
         } catch (RuntimeException | Error e) {
             return commands.stream()
                     .map(each -> CompletableFuture.<Result>failedFuture(e))
@@ -234,7 +242,7 @@ public final class ClientService {
         }
         long all = 0;
         for (Command command : apply.batch().commands()) {
-            all += likelyBytes(command, replica::figures);
+            all += likelyBytes(command, backend::figures);
         }
         return all;
     }
@@ -328,7 +336,7 @@ public final class ClientService {
     /** False if there is none at hand; one that cannot be read at all is left out. */
     private boolean read(long queue, long body, boolean waits, List<Body> to) {
         try {
-            var found = waits ? replica.body(queue, body) : replica.bodyAtHand(queue, body);
+            var found = waits ? backend.body(queue, body) : backend.bodyAtHand(queue, body);
             if (found != null) {
                 to.add(new Body(queue, body, MessageCodec.encode(found)));
             }
@@ -354,7 +362,7 @@ public final class ClientService {
                 receives |= outcomes.results[i] instanceof Result.Leased;
             }
         }
-        return answer(queues, results, failures, bodies, null, receives ? replica.secret() : 0, null);
+        return answer(queues, results, failures, bodies, null, receives ? backend.secret() : 0, null);
     }
 
     private ClientAnswer answer(
@@ -362,7 +370,7 @@ public final class ClientService {
             List<@Nullable Result> results,
             Map<Integer, ClientFailure> failures,
             List<Body> bodies,
-            Replica.@Nullable Messages messages) {
+            QueueBackend.@Nullable Messages messages) {
         return answer(queues, results, failures, bodies, messages, 0, null);
     }
 
@@ -371,14 +379,14 @@ public final class ClientService {
             List<@Nullable Result> results,
             Map<Integer, ClientFailure> failures,
             List<Body> bodies,
-            Replica.@Nullable Messages messages,
+            QueueBackend.@Nullable Messages messages,
             long secret,
             @Nullable NodeStatus status) {
         Map<String, @Nullable QueueFigures> figures = new LinkedHashMap<>();
-        queues.forEach(queue -> figures.put(queue, replica.figures(queue)));
+        queues.forEach(queue -> figures.put(queue, backend.figures(queue)));
         String leader = status == null ? null : status.leaderHttpAddress();
         return new ClientAnswer(
-                replica.formatLevel(),
+                backend.formatLevel(),
                 secret,
                 leader == null ? "" : leader,
                 status == null ? "" : status.toString(),
@@ -402,21 +410,21 @@ public final class ClientService {
             }
         }
         boolean receives = queues.stream().anyMatch(queue -> rights.may(ClientRole.RECEIVE, queue));
-        return replica.readBarrier(System.nanoTime() + PATIENCE_NANOS)
+        return backend.readBarrier(System.nanoTime() + PATIENCE_NANOS)
                 .thenApply(upToDate -> answer(
                         queues,
                         List.of(),
                         refused,
                         List.of(),
                         null,
-                        receives ? replica.secret() : 0,
-                        replica.status()));
+                        receives ? backend.secret() : 0,
+                        currentStatus.get()));
     }
 
     private CompletableFuture<ClientAnswer> lookAtAll(Rights rights) {
-        return replica.readBarrier(System.nanoTime() + PATIENCE_NANOS)
+        return backend.readBarrier(System.nanoTime() + PATIENCE_NANOS)
                 .thenCompose(upToDate -> look(
-                        replica.allFigures().stream()
+                        backend.allFigures().stream()
                                 .map(QueueFigures::name)
                                 .filter(queue -> rights.may(ClientRole.BROWSE, queue))
                                 .toList(),
@@ -426,7 +434,7 @@ public final class ClientService {
     private CompletableFuture<ClientAnswer> browse(ClientRequest.Browse request, Rights rights) {
         check(rights, ClientRole.BROWSE, request.queue());
         int limit = Math.min(request.limit(), MOST_LISTED);
-        return replica.messages(request.queue(), request.states(), request.from(), limit)
+        return backend.messages(request.queue(), request.states(), request.from(), limit)
                 .thenApplyAsync(
                         found -> {
                             List<Body> bodies = new ArrayList<>();
@@ -452,7 +460,7 @@ public final class ClientService {
     /** Reads only what belongs to that queue: its number alone may be that of a message in any other one. */
     private CompletableFuture<ClientAnswer> read(ClientRequest.Read request, Rights rights) {
         check(rights, ClientRole.BROWSE, request.queue());
-        return replica.messages(request.queue(), EnumSet.allOf(StoredState.class), request.id(), 1)
+        return backend.messages(request.queue(), EnumSet.allOf(StoredState.class), request.id(), 1)
                 .thenApplyAsync(
                         found -> {
                             List<Body> bodies = new ArrayList<>();
@@ -474,7 +482,7 @@ public final class ClientService {
         check(rights, ClientRole.RECEIVE, request.queue());
         var woken = new CompletableFuture<Void>();
         // A member that hears no leader would let the client wait for what only the others have.
-        var unused = replica.readBarrier(System.nanoTime() + PATIENCE_NANOS).whenComplete((upToDate, failure) -> {
+        var unused = backend.readBarrier(System.nanoTime() + PATIENCE_NANOS).whenComplete((upToDate, failure) -> {
             if (failure == null) {
                 arrivals.await(
                         woken, request.queue(), request.leases(), Math.min(request.millis(), LONGEST_WAIT_MILLIS));

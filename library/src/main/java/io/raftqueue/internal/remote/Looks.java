@@ -2,7 +2,6 @@ package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.remote.Servers.Told;
 import io.raftqueue.internal.replica.OpenCall;
-import io.raftqueue.internal.replica.OpenCalls;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,7 +20,7 @@ final class Looks {
     private record Looking(@Nullable String queue, OpenCall<Void> call) {}
 
     private final Servers servers;
-    private final OpenCalls calls;
+
     private final Consumer<Told> onAnswer;
     private final Queue<Looking> waiting = new ArrayDeque<>();
     private boolean underWay;
@@ -31,15 +30,15 @@ final class Looks {
      *
      * @param onAnswer receives each answer before the callers do
      */
-    Looks(Servers servers, OpenCalls calls, Consumer<Told> onAnswer) {
+    Looks(Servers servers, Consumer<Told> onAnswer) {
         this.servers = servers;
-        this.calls = calls;
+
         this.onAnswer = onAnswer;
     }
 
-    /** Adds a call that {@link #calls} has entered. */
+    /** Adds a call that {@code OpenCalls} has admitted. */
     void add(@Nullable String queue, OpenCall<Void> call) {
-        call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.WAITING);
+        call.enqueue();
         synchronized (this) {
             waiting.add(new Looking(queue, call));
             if (underWay) {
@@ -56,7 +55,7 @@ final class Looks {
         synchronized (this) {
             while (!waiting.isEmpty() && places.size() < ClientRequest.MOST_QUEUES) {
                 Looking next = waiting.remove();
-                calls.left(next.call);
+
                 if (next.call.begin()) {
                     now.add(next);
                     if (next.queue != null) {

@@ -1,13 +1,11 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.ClosedException;
-import io.raftqueue.JoinOutcome;
 import io.raftqueue.NoLeaderException;
-import io.raftqueue.NodeStatus;
 import io.raftqueue.NotAllowedException;
-import io.raftqueue.Role;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
@@ -19,7 +17,7 @@ import io.raftqueue.internal.remote.Servers.Told;
 import io.raftqueue.internal.replica.DaemonThreads;
 import io.raftqueue.internal.replica.OpenCall;
 import io.raftqueue.internal.replica.OpenCalls;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +38,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The replicas of a cluster as a client sees them: through its servers. */
-public final class RemoteReplica implements Replica {
+public final class RemoteReplica implements QueueBackend {
     private static final long TICK_MILLIS = 20;
     private static final long FINISH_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long WAIT_MILLIS = 8_000;
@@ -51,13 +49,12 @@ public final class RemoteReplica implements Replica {
     /** Whoever asks for older figures again and again gets newer ones soon. */
     private static final long OLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final String ONLY_MEMBERS = "a client is no member: ask a node of the cluster, or its operators";
-
     private final String name;
     private final Duration deadline;
     private final HeapShare heap = HeapBudget.ofThisProcess().share();
     private final ScheduledThreadPoolExecutor timer;
     private final OpenCalls calls;
+    private final Lifecycle lifecycle = new Lifecycle();
     private final Servers servers;
     private final KnownQueues queues = new KnownQueues();
     private final Bodies bodies = new Bodies();
@@ -72,7 +69,6 @@ public final class RemoteReplica implements Replica {
 
     private volatile long secret;
     private volatile String situation = "";
-    private volatile boolean closed;
 
     /**
      * Connects when it is used first.
@@ -96,11 +92,11 @@ public final class RemoteReplica implements Replica {
         timer.setRemoveOnCancelPolicy(true);
         this.calls = new OpenCalls(name, heap);
         this.servers = new Servers("raftqueue-" + name, servers, tls, token, timer);
-        this.requests = new RequestLine(this.servers, calls, queues::figures, told -> {
+        this.requests = new RequestLine(this.servers, lifecycle, queues::figures, told -> {
             bodies.received(told.answer());
             note(told);
         });
-        this.looks = new Looks(this.servers, calls, this::note);
+        this.looks = new Looks(this.servers, this::note);
         var unused = timer.scheduleWithFixedDelay(
                 DaemonThreads.repeatable(() -> calls.tick(System.nanoTime(), this::situationNow)),
                 TICK_MILLIS,
@@ -143,8 +139,7 @@ public final class RemoteReplica implements Replica {
         command.checkNames();
         var call = new RequestLine.Asked(command, late, deadlineNanos);
         if (calls.enter(call) && !requests.add(call)) {
-            calls.left(call);
-            call.fail(ended());
+            call.refuse(ended());
         }
         return call.caller;
     }
@@ -166,7 +161,7 @@ public final class RemoteReplica implements Replica {
 
     private CompletableFuture<Void> look(@Nullable String queue, long deadlineNanos) {
         OpenCall<Void> call = OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime());
-        if (closed) {
+        if (lifecycle.isStopped()) {
             call.fail(ended());
         } else if (calls.enter(call)) {
             looks.add(queue, call);
@@ -179,7 +174,7 @@ public final class RemoteReplica implements Replica {
      * whoever begins a look tells the listeners himself, if its answer is quicker than he is.
      */
     private void refresh(String queue) {
-        if (!closed && refreshing.add(queue)) {
+        if (!lifecycle.isStopped() && refreshing.add(queue)) {
             timer.execute(() -> {
                 var unused = look(queue, System.nanoTime() + deadline.toNanos())
                         .whenComplete((done, failure) -> refreshing.remove(queue));
@@ -211,7 +206,8 @@ public final class RemoteReplica implements Replica {
     /** Asks for what changes nothing. */
     private CompletableFuture<Told> ask(ClientRequest request, long nanos) {
         long end = System.nanoTime() + nanos;
-        CompletableFuture<Told> answer = servers.ask(request, 0, () -> !closed && System.nanoTime() - end < 0);
+        CompletableFuture<Told> answer =
+                servers.ask(request, 0, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
         // A try at a silent server may last far longer.
         Future<?> late = timer.schedule(
                 () -> answer.completeExceptionally(new ClosedException("its time is over")),
@@ -220,7 +216,7 @@ public final class RemoteReplica implements Replica {
         return answer.handle((told, failure) -> {
             late.cancel(false);
             if (failure instanceof ClosedException) {
-                throw closed
+                throw lifecycle.isStopped()
                         ? ended()
                         : new NoLeaderException(
                                 "no server answered in time; nothing was changed, retry is safe: " + situationNow());
@@ -294,10 +290,11 @@ public final class RemoteReplica implements Replica {
     /** Waits at a server, once for each queue. Afterwards the listeners find out whether callers still wait. */
     @Override
     public void awaited(String queue, boolean leases) {
-        if (closed || !awaited.add(queue)) {
+        if (lifecycle.isStopped() || !awaited.add(queue)) {
             return;
         }
-        var unused = servers.ask(new ClientRequest.Await(queue, leases, WAIT_MILLIS), WAIT_MILLIS, () -> !closed)
+        var unused = servers.ask(
+                        new ClientRequest.Await(queue, leases, WAIT_MILLIS), WAIT_MILLIS, () -> !lifecycle.isStopped())
                 .whenComplete((told, failure) -> {
                     awaited.remove(queue);
                     ClientFailure refusal =
@@ -329,27 +326,9 @@ public final class RemoteReplica implements Replica {
     }
 
     @Override
-    public NodeStatus status() {
+    public List<String> notReady() {
         String trouble = servers.trouble();
-        return new NodeStatus(
-                name,
-                null,
-                closed ? Role.SHUTDOWN : Role.FOLLOWER,
-                null,
-                null,
-                null,
-                0,
-                0,
-                0,
-                0,
-                List.of(),
-                trouble.isEmpty() ? List.of() : List.of(trouble),
-                Map.of(),
-                Map.of(),
-                Map.of(),
-                trouble.isEmpty() ? null : trouble,
-                false,
-                false);
+        return trouble.isEmpty() ? List.of() : List.of(trouble);
     }
 
     @Override
@@ -360,40 +339,24 @@ public final class RemoteReplica implements Replica {
                 + (situation.isEmpty() ? "" : "; before, " + situation);
     }
 
-    @Override
-    public void askToJoin(String raftAddress) {
-        throw new UnsupportedOperationException(ONLY_MEMBERS);
-    }
-
-    @Override
-    public CompletableFuture<JoinOutcome> join(String id, String raftAddress, long deadlineNanos) {
-        throw new UnsupportedOperationException(ONLY_MEMBERS);
-    }
-
-    @Override
-    public CompletableFuture<Void> remove(String id, boolean force, long deadlineNanos) {
-        throw new UnsupportedOperationException(ONLY_MEMBERS);
-    }
-
-    @Override
-    public CompletableFuture<Void> snapshot() {
-        throw new UnsupportedOperationException(ONLY_MEMBERS);
-    }
-
     private ClosedException ended() {
         return new ClosedException("not applied: client " + name + " is closed");
     }
 
     @Override
     public void close() {
-        if (closed) {
+        if (!lifecycle.beginClose()) {
+            lifecycle.awaitClosed();
             return;
         }
-        requests.close(FINISH_NANOS, this::ended);
-        closed = true;
-        calls.close(this::ended); // first: it knows what may have been applied
-        servers.close();
-        timer.shutdownNow();
-        heap.close();
+        try {
+            requests.close(FINISH_NANOS, this::ended);
+            calls.close(this::ended); // first: it knows what may have been applied
+            servers.close();
+            timer.shutdownNow();
+            heap.close();
+        } finally {
+            lifecycle.finishClose();
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote;
 
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
@@ -11,7 +12,6 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.Servers.Told;
 import io.raftqueue.internal.replica.DaemonThreads;
 import io.raftqueue.internal.replica.OpenCall;
-import io.raftqueue.internal.replica.OpenCalls;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class RequestLine {
     }
 
     private final Servers servers;
-    private final OpenCalls calls;
+    private final Lifecycle lifecycle;
     private final Function<String, @Nullable QueueFigures> figures;
     private final Consumer<Told> onAnswer;
 
@@ -74,8 +74,6 @@ final class RequestLine {
 
     /** Whether the thread has calls that are not answered. */
     private boolean underWay;
-
-    private volatile boolean closed;
 
     // The fields from here on belong to the thread.
     private long session = newSession();
@@ -98,16 +96,17 @@ final class RequestLine {
     /**
      * The line of one client. Nothing is sent before a thread calls {@link #run}.
      *
+     * @param lifecycle of the client; {@link #close} stops it
      * @param figures of a queue, as they are known
      * @param onAnswer receives each answer before the callers do
      */
     RequestLine(
             Servers servers,
-            OpenCalls calls,
+            Lifecycle lifecycle,
             Function<String, @Nullable QueueFigures> figures,
             Consumer<Told> onAnswer) {
         this.servers = servers;
-        this.calls = calls;
+        this.lifecycle = lifecycle;
         this.figures = figures;
         this.onAnswer = onAnswer;
     }
@@ -116,14 +115,14 @@ final class RequestLine {
         return 1 + (new SecureRandom().nextLong() >>> 2);
     }
 
-    /** Adds a call that {@link #calls} has entered; false if the line is closed. Never blocks, and tells no caller. */
+    /** Adds a call that {@code OpenCalls} has admitted; false if the line is closed. Never blocks, and tells no caller. */
     boolean add(Asked call) {
         lock.lock();
         try {
-            if (closed) {
+            if (lifecycle.isStopped()) {
                 return false;
             }
-            call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.WAITING);
+            call.enqueue();
             waiting.add(call);
             if (waiting.size() == expected) {
                 enough.signal();
@@ -137,14 +136,14 @@ final class RequestLine {
     /** Sends one request after the other, until the line is closed. */
     void run() {
         Runnable one = DaemonThreads.repeatable(this::sendNext);
-        while (!closed) {
+        while (!lifecycle.isStopped()) {
             one.run();
         }
     }
 
     private void sendNext() {
         List<Asked> packed = next();
-        packed.forEach(calls::left);
+
         packed.removeIf(call -> !call.begin());
         if (packed.isEmpty()) {
             putOff = List.of();
@@ -199,11 +198,12 @@ final class RequestLine {
             if (waiting.isEmpty()) {
                 quiet.signalAll();
             }
-            for (long left = gatherUntil - System.nanoTime(); left > 0 && waiting.size() < expected && !closed; ) {
+            for (long left = gatherUntil - System.nanoTime();
+                    left > 0 && waiting.size() < expected && !lifecycle.isStopped(); ) {
                 left = enough.awaitNanos(left);
             }
             expected = 1;
-            while (waiting.isEmpty() && !closed) {
+            while (waiting.isEmpty() && !lifecycle.isStopped()) {
                 enough.await();
             }
             underWay = true;
@@ -243,7 +243,8 @@ final class RequestLine {
             putOff = packed;
         }
         while (true) {
-            Told told = servers.askNow(new ClientRequest.Apply(session, request, batch), 0, () -> !closed);
+            Told told =
+                    servers.askNow(new ClientRequest.Apply(session, request, batch), 0, () -> !lifecycle.isStopped());
             if (!isForgotten(told)) {
                 known |= told.answer().results().stream().anyMatch(Objects::nonNull);
                 return told;
@@ -272,8 +273,7 @@ final class RequestLine {
         try {
             for (int i = packed.size() - 1; i >= 0; i--) {
                 Asked call = packed.get(i);
-                if (call.advance(OpenCall.Stage.UNDER_WAY, OpenCall.Stage.WAITING)) {
-                    calls.back(call);
+                if (call.requeue()) {
                     waiting.addFirst(call);
                 }
             }
@@ -335,15 +335,14 @@ final class RequestLine {
     /**
      * Waits until everything is answered, but no longer than this. Then nothing more is sent, and what was not begun fails.
      */
-    void close(long nanos, Supplier<? extends RuntimeException> notApplied) {
-        for (Asked call : finish(nanos)) {
-            calls.left(call);
-            call.end(OpenCall.Stage.WAITING, notApplied.get());
+    void close(long nanos, Supplier<RuntimeException> notApplied) {
+        for (Asked call : finish(nanos, notApplied)) {
+            call.refuse(notApplied.get());
         }
     }
 
     /** Returns the calls that still wait. */
-    private List<Asked> finish(long nanos) {
+    private List<Asked> finish(long nanos, Supplier<RuntimeException> notApplied) {
         long end = System.nanoTime() + nanos;
         boolean interrupted = false;
         lock.lock();
@@ -358,7 +357,7 @@ final class RequestLine {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
-            closed = true;
+            lifecycle.stop(notApplied);
             enough.signal();
             List<Asked> unsent = List.copyOf(waiting);
             waiting.clear();

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.queue.QueueFigures;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -39,14 +39,14 @@ final class WaitingClients {
         private boolean gone;
     }
 
-    private final Replica replica;
+    private final QueueBackend backend;
     private final ScheduledExecutorService timer;
     private final Map<String, Line> lines = new ConcurrentHashMap<>();
 
-    WaitingClients(Replica replica, ScheduledExecutorService timer) {
-        this.replica = replica;
+    WaitingClients(QueueBackend backend, ScheduledExecutorService timer) {
+        this.backend = backend;
         this.timer = timer;
-        replica.onArrival(this::wake);
+        backend.onArrival(this::wake);
     }
 
     /** Completes {@code woken} when there may be messages for this client, or the time is over. */
@@ -93,7 +93,7 @@ final class WaitingClients {
         }
         List<Waiting> next = new ArrayList<>(1);
         synchronized (line) {
-            QueueFigures figures = line.waiting.isEmpty() ? null : replica.figures(queue);
+            QueueFigures figures = line.waiting.isEmpty() ? null : backend.figures(queue);
             Iterator<Waiting> waiting = line.waiting.iterator();
             while (figures != null && waiting.hasNext()) {
                 Waiting first = waiting.next();

@@ -10,7 +10,6 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.replica.OpenCall.Stage;
 import io.raftqueue.internal.replica.VersionGate.Decision;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayDeque;
@@ -204,14 +203,13 @@ class ClientSession {
 
     void add(Submission call) {
         if (call.size > MAX_COMMAND_BYTES) {
-            call.end(
-                    Stage.HANDED_IN,
-                    new MessageTooLargeException("not applied: the request has " + call.size
-                            + " bytes at least, more than the " + MAX_COMMAND_BYTES
-                            + " that one log entry takes: send it in parts"));
+            call.refuse(new MessageTooLargeException("not applied: the request has " + call.size
+                    + " bytes at least, more than the " + MAX_COMMAND_BYTES
+                    + " that one log entry takes: send it in parts"));
+            return;
         }
         call.gate = gate;
-        call.advance(Stage.HANDED_IN, Stage.WAITING);
+        call.enqueue();
         waiting.add(call); // also when it has ended: then it never begins
     }
 
@@ -277,14 +275,14 @@ class ClientSession {
                 break;
             }
             waiting.remove();
-            core.calls.left(call);
+
             if (!gate.isSupported(call)) {
                 situation = situation == null ? core.world.events().situation() : situation;
-                call.end(Stage.WAITING, VersionGate.refusal(call, situation));
+                call.refuse(VersionGate.refusal(call, situation));
             } else if (full && call.deadline - now < answerTakes + answerTakes / 2) { // some answers take longer
                 // It would be answered too late, and delay those behind it until none is answered in time.
                 situation = situation == null ? core.world.events().situation() : situation;
-                call.end(Stage.WAITING, tooLate(call, now, situation));
+                call.refuse(tooLate(call, now, situation));
             } else if (call.begin()) {
                 packed.add(call);
                 bytes += call.size;
@@ -500,14 +498,7 @@ class ClientSession {
     }
 
     void tick(long now) {
-        waiting.removeIf(s -> {
-            boolean ended = s.isOver();
-            if (ended) {
-                core.calls.left(s);
-                s.begin(); // reports to the caller that left
-            }
-            return ended;
-        });
+        waiting.removeIf(Submission::discardIfOver);
         if (open()) {
             gate.tick(waiting, now);
         }
@@ -551,10 +542,7 @@ class ClientSession {
 
     /** Fails the commands that were not sent: this member was removed, or the node closes. */
     void endWaiting(Supplier<? extends RuntimeException> notApplied) {
-        waiting.forEach(s -> {
-            core.calls.left(s);
-            s.end(Stage.WAITING, notApplied.get());
-        });
+        waiting.forEach(s -> s.refuse(notApplied.get()));
         waiting.clear();
     }
 

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.replica.OpenCall.Stage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +26,6 @@ final class LinearizableReads {
         }
     }
 
-    private final OpenCalls calls;
     private final LongConsumer ask;
     private final LongConsumer cancel;
     private final BooleanSupplier held;
@@ -42,9 +40,8 @@ final class LinearizableReads {
      * @param cancel tells it that the question is no longer needed
      * @param held whether the state must not be read just now
      */
-    LinearizableReads(
-            OpenCalls calls, LongConsumer ask, LongConsumer cancel, BooleanSupplier held, Executor completions) {
-        this.calls = calls;
+    LinearizableReads(LongConsumer ask, LongConsumer cancel, BooleanSupplier held, Executor completions) {
+
         this.ask = ask;
         this.cancel = cancel;
         this.held = held;
@@ -52,7 +49,7 @@ final class LinearizableReads {
     }
 
     void add(OpenCall<Void> call) {
-        call.advance(Stage.HANDED_IN, Stage.WAITING);
+        call.enqueue();
         waiting.add(call); // also when it has ended: then it never begins
     }
 
@@ -60,10 +57,7 @@ final class LinearizableReads {
         if (waiting.isEmpty() || questions.size() >= MAX_QUESTIONS) {
             return;
         }
-        waiting.forEach(call -> {
-            calls.left(call);
-            call.begin();
-        });
+        waiting.forEach(OpenCall::begin);
         Question question = new Question(waiting);
         waiting = new ArrayList<>();
         long id = nextId++;
@@ -104,13 +98,7 @@ final class LinearizableReads {
 
     /** Forgets reads whose callers no longer wait. */
     void tick() {
-        waiting.removeIf(call -> {
-            boolean over = call.isOver();
-            if (over) {
-                calls.left(call);
-            }
-            return over;
-        });
+        waiting.removeIf(OpenCall::discardIfOver);
         questions.entrySet().removeIf(entry -> {
             List<OpenCall<Void>> reads = entry.getValue().reads;
             reads.removeIf(OpenCall::isOver);
@@ -130,10 +118,7 @@ final class LinearizableReads {
 
     /** Fails all reads: the node closes or was removed. */
     void close(Supplier<? extends RuntimeException> cause) {
-        waiting.forEach(call -> {
-            calls.left(call);
-            call.fail(cause.get());
-        });
+        waiting.forEach(call -> call.refuse(cause.get()));
         waiting.clear();
         questions.values().forEach(q -> q.reads.forEach(call -> call.fail(cause.get())));
         questions.clear();

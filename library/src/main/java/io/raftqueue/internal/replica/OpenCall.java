@@ -13,6 +13,10 @@ import org.slf4j.LoggerFactory;
 /**
  * A caller's request. The raft thread begins it, unless its deadline passes first: then it never begins, and its caller
  * can be told that it was surely not applied.
+ *
+ * <p>An admitted call holds a share of the limits of {@link OpenCalls}, and releases it when it leaves its queue: by
+ * {@link #begin}, {@link #refuse} or {@link #discardIfOver}. A passed deadline releases nothing, because the call stays
+ * in memory until then; otherwise a stalled thread would collect calls without limit.
  */
 public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     public enum Stage {
@@ -40,6 +44,10 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     final boolean changes;
     public final long since;
     public final long deadline;
+
+    // Confined to the thread that has the call in its queue.
+    private transient @Nullable OpenCalls owner;
+    private boolean holdsShare;
 
     /** A call that takes little of the heap. */
     public OpenCall(
@@ -75,14 +83,51 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         this.since = since;
     }
 
-    /** Moves the call to its next stage; false when it has ended. */
-    public boolean advance(Stage from, Stage to) {
-        return compareAndSet(from, to);
+    /** Called by {@link OpenCalls}, which has counted this call. */
+    void admittedBy(OpenCalls calls) {
+        owner = calls;
+        holdsShare = true;
+    }
+
+    private void releaseShare() {
+        if (holdsShare && owner != null) {
+            holdsShare = false;
+            owner.release(this);
+        }
+    }
+
+    /** Notes that the call is in the queue from which it will begin; false when it has ended. */
+    public boolean enqueue() {
+        return compareAndSet(Stage.HANDED_IN, Stage.WAITING);
+    }
+
+    /** Lets a call wait again that began but was surely not applied; false when it has ended. */
+    public boolean requeue() {
+        if (!compareAndSet(Stage.UNDER_WAY, Stage.WAITING)) {
+            return false;
+        }
+        if (owner != null) {
+            owner.reacquire(this);
+            holdsShare = true;
+        }
+        return true;
+    }
+
+    /** Fails a call that leaves its queue without having begun. */
+    public void refuse(RuntimeException why) {
+        releaseShare();
+        enqueue();
+        end(Stage.WAITING, why);
+    }
+
+    /** Whether nobody waits for this queued call any more. If so, the caller must remove it from its queue. */
+    public boolean discardIfOver() {
+        return isOver() && !begin();
     }
 
     /** Fails the call if it is still in stage {@code from}. */
-    public boolean end(Stage from, RuntimeException why) {
-        if (!advance(from, Stage.OVER)) {
+    boolean end(Stage from, RuntimeException why) {
+        if (!compareAndSet(from, Stage.OVER)) {
             return false;
         }
         fail(why);
@@ -107,11 +152,13 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
 
     /** Begins the call; false when its deadline has passed or its caller has gone. */
     public boolean begin() {
+        releaseShare();
+        enqueue();
         if (!caller.isDone()) {
             // From here on its deadline reports an unknown outcome, so the call must be sent.
-            return advance(Stage.WAITING, Stage.UNDER_WAY);
+            return compareAndSet(Stage.WAITING, Stage.UNDER_WAY);
         }
-        if (advance(Stage.WAITING, Stage.OVER)) {
+        if (compareAndSet(Stage.WAITING, Stage.OVER)) {
             completeLate(null);
         }
         return false;

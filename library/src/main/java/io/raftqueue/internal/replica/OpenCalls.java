@@ -36,7 +36,7 @@ public final class OpenCalls {
     }
 
     /**
-     * Counts the call as waiting until {@link #left}. If too much waits, or the heap has no room for it, fails it and returns
+     * Counts the call until it leaves its queue. If too much waits, or the heap has no room for it, fails it and returns
      * false.
      */
     public boolean enter(OpenCall<?> call) {
@@ -52,22 +52,21 @@ public final class OpenCalls {
         long calls = all / ONE_CALL;
         long bytes = all % ONE_CALL;
         if (calls > MAX_WAITING || bytes > MAX_WAITING_BYTES) {
-            left(call);
+            release(call);
             call.caller.completeExceptionally(new OverloadedException("not applied: " + calls + " requests with "
                     + bytes + " bytes already wait on node " + node + "; retry later"));
             return false;
         }
+        call.admittedBy(this);
         return open.add(call);
     }
 
-    /** A call that began waits again, because it was surely not applied. */
-    public void back(OpenCall<?> call) {
+    void reacquire(OpenCall<?> call) {
         waiting.addAndGet(ONE_CALL + call.size);
         heap.add(call.heap);
     }
 
-    /** The call no longer waits: it began, or never will. Its owner calls this once for each call. */
-    public void left(OpenCall<?> call) {
+    void release(OpenCall<?> call) {
         waiting.addAndGet(-ONE_CALL - call.size);
         heap.add(-call.heap);
     }

@@ -9,6 +9,7 @@ import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.FollowerStatus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.ClusterIdentity;
 import io.raftqueue.internal.queue.Command;
@@ -19,9 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -62,10 +61,8 @@ final class PublishedStatus {
 
     private final ReplicaCore core;
     private volatile Facts facts;
-    /** Why the node has failed, or null. */
-    final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-    /** From the beginning of its closing on. */
-    final AtomicBoolean closed = new AtomicBoolean();
+    /** Whether the node is closing or has failed. */
+    final Lifecycle lifecycle = new Lifecycle();
 
     final AtomicLong leaderChanges = new AtomicLong();
     private final Readiness readiness;
@@ -197,13 +194,13 @@ final class PublishedStatus {
         if (cause != null) {
             return List.of("failed: " + reason(cause));
         }
-        String obstacle = closed.get() ? "closed" : readiness.obstacle(f, ageMillis(now), now);
+        String obstacle = lifecycle.isClosing() ? "closed" : readiness.obstacle(f, ageMillis(now), now);
         return obstacle == null ? List.of() : List.of(obstacle);
     }
 
     /** Whether the known leader may be outdated: the facts are old, or this node leads and commits nothing. */
     private boolean outdated(Facts f, long now) {
-        return !closed.get() && Math.max(ageMillis(now), f.stuckMillis()) > Readiness.PATIENCE_MILLIS;
+        return !lifecycle.isClosing() && Math.max(ageMillis(now), f.stuckMillis()) > Readiness.PATIENCE_MILLIS;
     }
 
     private static @Nullable Member leader(Facts f, boolean outdated) {
@@ -229,8 +226,8 @@ final class PublishedStatus {
         long now = core.world.nanoTime().getAsLong();
         boolean outdated = outdated(f, now);
         Member leader = leader(f, outdated);
-        Throwable cause = failure.get();
-        Role role = cause != null || closed.get()
+        Throwable cause = lifecycle.failure();
+        Role role = cause != null || lifecycle.isClosing()
                 ? Role.SHUTDOWN
                 : outdated && f.role() == Role.LEADER ? Role.CANDIDATE : f.role();
         return new NodeStatus(

@@ -105,7 +105,6 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         this.calls = new OpenCalls(world.self().name(), heap.underWay);
         this.session = new ClientSession(this, epoch);
         this.reads = new LinearizableReads(
-                calls,
                 id -> consensus.readIndex(id, now),
                 consensus::cancelRead,
                 () -> deliveries.areBehind(now),

@@ -11,6 +11,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.jgroups.RaftChannel;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
@@ -62,6 +63,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     final ReplicaStack stack;
     final ReplicaCore core;
     private final PublishedStatus published;
+    private final Lifecycle lifecycle;
     private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
     /** Ends the calls whose deadline has passed, whatever the raft thread does. */
     private final ScheduledThreadPoolExecutor deadlines;
@@ -71,7 +73,6 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final DeadLetterNews deadLetters = new DeadLetterNews();
     private final ClusterEventLog watch;
     private final AtomicBoolean callsEnded = new AtomicBoolean();
-    private final CompletableFuture<Void> closeDone = new CompletableFuture<>();
 
     RunningReplica(NodeOptions options) {
         this.listeners = options.listeners();
@@ -80,6 +81,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         this.core = stack.core;
         this.options = options;
         this.published = stack.published;
+        this.lifecycle = published.lifecycle;
         Uninterruptible.run("raftqueue-start", this::connect);
         this.deadlines = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-deadlines-" + id()));
         var unused = deadlines.scheduleWithFixedDelay(
@@ -116,7 +118,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public void stop() {
         stack.raft.stop();
-        if (!published.closed.get()) { // so that no caller waits for a node that only seems to run
+        if (!lifecycle.isClosing()) { // so that no caller waits for a node that only seems to run
             fail(new IllegalStateException("its JGroups channel was closed"));
         }
     }
@@ -188,7 +190,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     /**
      * Hands a call to the raft thread, unless it is refused.
      *
-     * @param task receives the call there, and must call {@link OpenCalls#left} when it no longer waits
+     * @param task receives the call there, and begins or queues it
      */
     private <T, C extends OpenCall<T>> CompletableFuture<T> enter(
             C call, @Nullable RaftQueueException refusal, Consumer<C> task) {
@@ -200,7 +202,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** Whether the call may begin. If not, it has failed. */
     private boolean admits(OpenCall<?> call, @Nullable RaftQueueException refusal) {
-        if (published.closed.get() || published.failure.get() != null) {
+        if (lifecycle.isClosing() || lifecycle.failure() != null) {
             call.caller.completeExceptionally(ended());
         } else if (refusal != null) {
             call.caller.completeExceptionally(refusal);
@@ -212,8 +214,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** The raft thread ended before it came to this call. */
     private void dropped(OpenCall<?> call) {
-        core.calls.left(call);
-        call.caller.completeExceptionally(ended());
+        call.refuse(ended());
     }
 
     @Override
@@ -250,8 +251,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         long now = System.nanoTime();
         long deadline = now + options.deadline().toNanos();
         return enter(OpenCall.<T>read(new CompletableFuture<>(), deadline, now), null, call -> {
-            core.calls.left(call);
-            call.caller.complete(reading.get());
+            if (call.begin()) {
+                call.caller.complete(reading.get());
+            }
         });
     }
 
@@ -275,7 +277,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** The exception for calls after the end of this replica. */
     private RaftQueueException ended() {
-        Throwable cause = published.failure.get();
+        Throwable cause = lifecycle.failure();
         return cause != null
                 ? new NodeFailedException(
                         "not applied: node " + id() + " stopped: " + cause.getMessage()
@@ -384,8 +386,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         var change =
                 new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
         return enter(change, null, call -> {
-            core.calls.left(call);
-            if (call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY)) {
+            if (call.begin()) {
                 core.membership
                         .requests()
                         .add(kind, id, raftAddress, force, call.caller, deadlineNanos, System.nanoTime());
@@ -397,7 +398,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     public CompletableFuture<Void> snapshot() {
         long now = System.nanoTime();
         return enter(OpenCall.read(new CompletableFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
-            core.calls.left(call);
+            if (!call.begin()) {
+                return;
+            }
             var unused = core.snapshots.take().whenComplete((done, e) -> {
                 if (e == null) {
                     call.caller.complete(null);
@@ -469,7 +472,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** The raft thread calls this before it ends, or the log does. */
     private void fail(Throwable cause) {
-        if (!published.failure.compareAndSet(null, cause)) {
+        if (!lifecycle.fail(cause)) {
             return;
         }
         LOG.debug("node {} stops", id(), cause);
@@ -513,8 +516,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** @param patience how long to wait for a disk that hangs; closing goes on without the caller then */
     void close(boolean inGoodOrder, Duration patience) {
-        if (!published.closed.compareAndSet(false, true)) {
-            closeDone.join();
+        if (!lifecycle.beginClose()) {
+            lifecycle.awaitClosed();
         } else if (stack.onTeardown()) {
             end(inGoodOrder);
         } else {
@@ -523,14 +526,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> end(inGoodOrder), inTime)) {
                 LOG.warn("node {} still waits for its disk; its directory is in use until that answers", id());
                 endForCallers();
-                closeDone.complete(null);
+                lifecycle.finishClose();
             }
         }
     }
 
     private boolean end(boolean inGoodOrder) {
         try {
-            if (inGoodOrder && published.failure.get() == null) {
+            if (inGoodOrder && lifecycle.failure() == null) {
                 leave();
             }
             watch.close();
@@ -539,7 +542,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         } finally {
             endCalls("this node was closed");
             deadlines.shutdownNow();
-            closeDone.complete(null);
+            lifecycle.finishClose();
         }
     }
 

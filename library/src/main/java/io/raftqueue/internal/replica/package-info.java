@@ -1,7 +1,8 @@
 /**
  * One replica: the raft thread, and how a command gets from its caller to the log, through the state, and back.
  *
- * <p>{@code Replica} is what the API sees; {@code RunningReplica} implements it on {@code ReplicaStack}, which opens
+ * <p>{@code Replica}, a {@code QueueBackend} and a {@code ClusterMember}, is what the API sees;
+ * {@code RunningReplica} implements it on {@code ReplicaStack}, which opens
  * the directory, the log, the threads and the connections. {@code ReplicaCore} is the replica itself, without any of
  * these, so that the simulation can run whole clusters of it in one thread. A command passes through these classes, in
  * this order:

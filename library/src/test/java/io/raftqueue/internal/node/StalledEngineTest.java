@@ -35,7 +35,7 @@ class StalledEngineTest {
         node = RaftNode.temporary();
         node.awaitReady(Duration.ofSeconds(60));
         queue = node.queue("orders", PayloadCodec.bytes());
-        ((ReplicatedNode) node).replica.onArrival(arrived -> {
+        ((ReplicatedNode) node).backend.onArrival(arrived -> {
             stalls.countDown();
             try {
                 goesOn.await();

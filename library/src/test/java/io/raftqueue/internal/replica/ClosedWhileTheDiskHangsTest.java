@@ -70,8 +70,7 @@ class ClosedWhileTheDiskHangsTest {
         replica.close(false, PATIENCE);
 
         assertThat(call.caller).isCompletedExceptionally();
-        assertThat(call.advance(OpenCall.Stage.HANDED_IN, OpenCall.Stage.UNDER_WAY))
-                .isFalse();
+        assertThat(call.begin()).isFalse();
     }
 
     /** Else the program goes on with what only a leader may do, beside the next leader. */

@@ -20,7 +20,7 @@ class LinearizableReadsTest {
     private final List<Long> cancelled = new ArrayList<>();
     private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share());
     private final LinearizableReads reads =
-            new LinearizableReads(calls, asked::add, cancelled::add, () -> false, Runnable::run);
+            new LinearizableReads(asked::add, cancelled::add, () -> false, Runnable::run);
 
     private CompletableFuture<Void> read() {
         CompletableFuture<Void> caller = new CompletableFuture<>();

@@ -6,7 +6,6 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.heap.HeapBudget;
-import io.raftqueue.internal.replica.OpenCall.Stage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +45,7 @@ class OpenCallsTest {
         assertThat(failure(change))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageStartingWith("not applied: node01 did not come to this request within 1s");
-        assertThat(change.advance(Stage.HANDED_IN, Stage.WAITING)).isFalse();
+        assertThat(change.enqueue()).isFalse();
         assertThat(late).isEmpty();
     }
 
@@ -55,7 +54,7 @@ class OpenCallsTest {
         OpenCall<String> change = call(true);
         OpenCall<String> read = call(false);
         for (OpenCall<String> call : List.of(change, read)) {
-            call.advance(Stage.HANDED_IN, Stage.WAITING);
+            call.enqueue();
             assertThat(call.begin()).isTrue();
         }
         calls.tick(DEADLINE, () -> "the state");
@@ -66,7 +65,7 @@ class OpenCallsTest {
     @Test
     void whoLeavesBeforeItBeginsIsToldThatNothingCameOfIt() {
         OpenCall<String> change = call(true);
-        change.advance(Stage.HANDED_IN, Stage.WAITING);
+        change.enqueue();
         change.caller.cancel(false);
         calls.tick(DEADLINE, () -> "the state");
         assertThat(change.begin()).isFalse();
@@ -87,7 +86,7 @@ class OpenCallsTest {
             }
         };
         OpenCall<String> call = entered(new OpenCall<>(caller, late::add, 0, true, DEADLINE, 0));
-        call.advance(Stage.HANDED_IN, Stage.WAITING);
+        call.enqueue();
         begins.set(true);
         boolean begun = call.begin();
         assertThat(failure(call)).isInstanceOf(begun ? OutcomeUnknownException.class : NoLeaderException.class);
@@ -105,7 +104,7 @@ class OpenCallsTest {
             }
         };
         OpenCall<String> call = entered(new OpenCall<>(caller, late::add, 0, true, DEADLINE, 0));
-        call.end(Stage.HANDED_IN, new OverloadedException("not applied"));
+        call.refuse(new OverloadedException("not applied"));
         assertThat(failure(call)).isInstanceOf(OverloadedException.class);
     }
 
@@ -117,7 +116,26 @@ class OpenCallsTest {
         OpenCall<String> refused = large(half);
         assertThat(calls.enter(refused)).isFalse();
         assertThat(failure(refused)).isInstanceOf(OverloadedException.class);
-        calls.left(first);
+        first.begin();
         entered(large(half));
+    }
+
+    @Test
+    void aCallReleasesItsShareOnceAndOnlyWhenItLeavesItsQueue() {
+        int half = (int) (OpenCalls.MAX_WAITING_BYTES / 2);
+        OpenCall<String> first = entered(large(half));
+        entered(large(half));
+        calls.tick(DEADLINE, () -> "the state");
+        assertThat(calls.enter(large(half)))
+                .as("timed out, but still in memory")
+                .isFalse();
+
+        assertThat(first.discardIfOver()).isTrue();
+        first.refuse(new OverloadedException("not applied"));
+
+        OpenCall<String> third = entered(large(half));
+        assertThat(calls.enter(large(half))).isFalse();
+        assertThat(third.begin() && third.requeue()).isTrue();
+        assertThat(calls.enter(large(half))).as("it waits again").isFalse();
     }
 }
