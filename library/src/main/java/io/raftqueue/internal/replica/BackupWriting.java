@@ -28,7 +28,7 @@ final class BackupWriting {
     }
 
     void write(OutputStream to) throws IOException, InterruptedException {
-        BackupOrigin origin = new BackupOrigin(core.world.wallMillis().getAsLong(), core.calendar.latest());
+        BackupOrigin origin = new BackupOrigin(core.world.wallMillis().getAsLong(), core.wallClock.latest());
         try (OutgoingBackup backup = OutgoingBackup.begin(core.log, origin)) {
             if (backup == null) {
                 throw new IllegalStateException("a node that applied something has a snapshot");

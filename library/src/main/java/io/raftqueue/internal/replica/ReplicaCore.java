@@ -71,7 +71,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
     final Applier applier;
     final Consensus consensus;
     final Membership membership;
-    final Calendar calendar = new Calendar(this);
+    final ClusterWallClock wallClock = new ClusterWallClock(this);
     final RestoredMark restored;
     final DueDeliveries deliveries = new DueDeliveries(this);
     private long readyFrom;
@@ -134,7 +134,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         }
         membership.start(point == null ? null : point.configuration(), now);
         consensus.start(point, now);
-        calendar.start();
+        wallClock.start();
         membership.tick(now);
     }
 
@@ -166,7 +166,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
     @Override
     public void tick(long time) {
         now = time;
-        calendar.tickBegins(time);
+        wallClock.tickBegins(time);
         consensus.tick(time);
         membership.tick(time);
         session.tick(time);
@@ -176,7 +176,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         reads.tick();
         reads.applied(state().appliedIndex()); // for those that were held back
         endCallsOfRemoved();
-        calendar.tick(time);
+        wallClock.tick(time);
         deliveries.tick(time);
         transfers.tick(time);
         snapshots.tick(time);
@@ -266,12 +266,12 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
     public void received(UUID from, PeerMessage message) {
         if (message instanceof PeerMessage.Consensus c) {
             if (c.envelope().message() instanceof PreVoteRequest || c.envelope().message() instanceof VoteRequest) {
-                calendar.tell(from); // before the vote, so that who wins it has this
+                wallClock.tell(from); // before the vote, so that who wins it has this
                 restored.tell(from);
             }
             consensus.receive(c.envelope(), now);
         } else if (message instanceof PeerMessage.Calendar c) {
-            calendar.told(from, c.millis(), now);
+            wallClock.told(from, c.millis(), now);
         } else if (message instanceof PeerMessage.Restored) {
             restored.told();
         } else if (message instanceof Forward f) {
@@ -354,7 +354,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
 
     @Override
     public long calendar(Configuration members) {
-        return calendar.agreed(members, now);
+        return wallClock.agreed(members, now);
     }
 
     @Override

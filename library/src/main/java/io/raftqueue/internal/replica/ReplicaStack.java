@@ -277,7 +277,7 @@ final class ReplicaStack {
             awaitTeardown(); // the raft thread has ended, perhaps with a failure
             core.transfers.close();
             endDiskWork();
-            core.calendar.close();
+            core.wallClock.close();
             drain(completions);
         } finally {
             closeTls();

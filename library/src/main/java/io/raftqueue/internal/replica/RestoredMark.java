@@ -51,7 +51,7 @@ final class RestoredMark {
     }
 
     void tell(UUID candidate) {
-        if (marked && core.calendar.shared()) {
+        if (marked && core.wallClock.shared()) {
             core.membership.send(candidate, new PeerMessage.Restored());
         }
     }
@@ -64,7 +64,7 @@ final class RestoredMark {
 
     /** Whether the state has to learn it. Not before every member can read that. */
     boolean isNews() {
-        return (marked || told) && core.calendar.shared();
+        return (marked || told) && core.wallClock.shared();
     }
 
     /** The state has learned it by an entry of that term, or this member got a snapshot of that term. */

@@ -309,7 +309,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
                 }
             }
             return new Messages(
-                    figures == null ? 0 : figures.uid(), messages, core.calendar.now(System.nanoTime()), members);
+                    figures == null ? 0 : figures.uid(), messages, core.wallClock.now(System.nanoTime()), members);
         });
     }
 

@@ -50,7 +50,7 @@ class CalendarPowerCutTest {
     void clocksThatWereSetBeforeAPowerCutEndNothingEarly(int voters) {
         NodeStory story = new NodeStory(voters);
         story.passes(2);
-        story.nodes.members.forEach(member -> member.core.calendar.close()); // an older note is on the disk
+        story.nodes.members.forEach(member -> member.core.wallClock.close()); // an older note is on the disk
         story.nodes.members.forEach(member -> member.wallError = 3_600_000);
         story.passes(2);
         send(story, -1, 600_000);

@@ -19,7 +19,7 @@ class ShortFirstRunTest {
         }
 
         assertThat(core.ready()).isTrue();
-        core.calendar.close();
-        assertThat(core.calendar.latest()).isNotNull().matches(ClockNote::shared);
+        core.wallClock.close();
+        assertThat(core.wallClock.latest()).isNotNull().matches(ClockNote::shared);
     }
 }

@@ -66,7 +66,7 @@ class StalledFollowerTest {
             cluster.kill(cluster.follower());
             RunningReplica follower = cluster.replica(cluster.follower());
             submit(cluster.replica(leader), send(HOUR_MILLIS, -1, "other"));
-            await().until(() -> follower.core.calendar.latest() != null);
+            await().until(() -> follower.core.wallClock.latest() != null);
             submit(cluster.replica(leader), send(-1, LIFE.toMillis(), ReplicasFixture.QUEUE));
             var disk = new CompletableFuture<Void>();
             follower.core.world.raftThread().accept(disk::join);

@@ -47,7 +47,7 @@ class StalledLeaderTest {
         try (var replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
             submit(replica, new Command.Send("other", ReplicasFixture.body("first")))
                     .join();
-            await().until(() -> replica.core.calendar.latest() != null);
+            await().until(() -> replica.core.wallClock.latest() != null);
             var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), -1, LIFE.toMillis());
             var send = new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending));
             var disk = new CompletableFuture<Void>();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by the raft thread.
  */
-final class Calendar {
+final class ClusterWallClock {
     /** How often the time is noted while a lease or a delay runs. */
     private static final long NOTE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -64,7 +64,7 @@ final class Calendar {
 
     private long seenAhead;
 
-    Calendar(ReplicaCore core) {
+    ClusterWallClock(ReplicaCore core) {
         this.core = core;
     }
 
