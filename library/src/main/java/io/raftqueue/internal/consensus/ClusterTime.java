@@ -17,15 +17,6 @@ final class ClusterTime {
     private long anchorTime;
     private long anchorNanos;
 
-    private final long longestPause;
-    private long askedAt;
-    private boolean stoodStill;
-
-    /** @param longestPause a leader that asks for the time less often than this, in nanoseconds, stood still */
-    ClusterTime(long longestPause) {
-        this.longestPause = longestPause;
-    }
-
     /** Notes term and time of the newest entry in the log, or of the snapshot that replaces it. */
     void newest(long entryTerm, long time) {
         last = entryTerm == term ? Math.max(last, time) : time;
@@ -39,32 +30,15 @@ final class ClusterTime {
         }
     }
 
-    /** Leadership begins: from now on, this server's clock advances the time. */
+    /** Leadership begins, or resumes after a stall: from now on, this server's clock advances the time. */
     void anchor(long now) {
-        goOnFrom(now);
-        askedAt = now;
-        stoodStill = false;
-    }
-
-    private void goOnFrom(long now) {
         anchorTime = last;
         anchorNanos = now;
     }
 
-    /** Whether the leader stood still since its leadership began: then the calendar lacks that time. */
-    boolean stoodStill() {
-        return stoodStill;
-    }
-
-    /** The current time. Leader only. */
-    long advance(long now) {
-        if (now - askedAt > longestPause) {
-            goOnFrom(now);
-            stoodStill = true;
-        }
-        askedAt = now;
+    /** Leader only. */
+    void advance(long now) {
         last = Math.max(last, anchorTime + Math.max(0, now - anchorNanos) / 1_000_000);
-        return last;
     }
 
     long last() {

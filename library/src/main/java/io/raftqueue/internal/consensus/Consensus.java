@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Raft, as in the paper and Ongaro's thesis, without threads, clock, I/O or randomness of its own. One thread calls it
  * with events and the time; its effects go to {@link RaftStorage}, {@link RaftOutbox} and {@link ConsensusListener}.
  *
- * <p>That thread hands in every input that waits ({@link #receive}, {@link #propose}, {@link #durableAdvanced},
+ * <p>That thread begins each batch with {@link #advanceClock} or {@link #resumeAfterStall}, and hands in every input that waits ({@link #receive}, {@link #propose}, {@link #durableAdvanced},
  * {@link #tick} at least every 20 ms, …), then calls {@link #flush} once. Flush appends proposals, and sends entries
  * and answers, so that a batch of inputs costs one append and few messages. Then the thread applies entries up to
  * {@link #commitIndex}. Times are nanoseconds of any monotonic clock. Exceptions of the storage, and
@@ -86,6 +86,25 @@ public final class Consensus {
         start(null, now);
     }
 
+    /** Advances the cluster time, if this server leads. No other method does, whatever time it is given. */
+    public void advanceClock(long now) {
+        server.now = now;
+        if (server.leadership != null) {
+            server.leadership.advanceClock();
+        }
+    }
+
+    /**
+     * Replaces {@link #advanceClock} when this server has not run for longer than the quorum timeout. The cluster time
+     * skips the gap. A leader steps down, unless it is the only voter.
+     */
+    public void resumeAfterStall(long now) {
+        server.now = now;
+        if (server.leadership != null) {
+            server.leadership.resumeAfterStall();
+        }
+    }
+
     /** Checks all timeouts. */
     public void tick(long now) {
         server.now = now;
@@ -112,12 +131,13 @@ public final class Consensus {
     /**
      * Proposes an entry. The next {@link #flush} appends it, unless this server stops leading before.
      *
-     * @return its index; 0 if this server does not lead, or hands over leadership: then nothing is appended
+     * @return its index; 0 if this server does not lead, hands over leadership, or has no disk space to resume after a
+     *     stall: then nothing is appended
      */
     public long propose(byte[] payload, long now) {
         server.now = now;
         Leadership leadership = server.leadership;
-        return leadership == null || leadership.handsOver() ? 0 : leadership.proposals.add(false, payload);
+        return leadership == null || !leadership.acceptsProposals() ? 0 : leadership.proposals.add(false, payload);
     }
 
     /** Whether something was proposed since the last {@link #flush}. */
@@ -311,16 +331,9 @@ public final class Consensus {
         return server.leadership == null && server.followerLog.isFull();
     }
 
-    /** Cluster time in milliseconds. Followers have the last time that they received. */
-    public long clusterTime(long now) {
-        server.now = now;
-        return server.leadership == null ? server.time.last() : server.time.advance(now);
-    }
-
-    /** Whether this server leads, has stood still, and the calendar lacks that time until its next tick has acted on it. */
-    public boolean stoodStill(long now) {
-        clusterTime(now);
-        return server.leadership != null && server.time.stoodStill();
+    /** Cluster time in milliseconds, as of the last {@link #advanceClock}. Followers have the last time that they received. */
+    public long clusterTime() {
+        return server.time.last();
     }
 
     /** Milliseconds since the last message of this term's leader; 0 on the leader itself; -1 without a leader. */
@@ -333,7 +346,6 @@ public final class Consensus {
 
     /** The followers, if this server leads; otherwise empty. */
     public List<FollowerStatus> followers(long now) {
-        server.now = now;
-        return server.leadership == null ? List.of() : server.leadership.status();
+        return server.leadership == null ? List.of() : server.leadership.status(now);
     }
 }

@@ -25,6 +25,7 @@ final class Leadership {
     private final Server server;
     private final Map<UUID, FollowerProgress> followers = new LinkedHashMap<>();
     private long noOpIndex;
+    private boolean noOpDue;
     private boolean servingReported;
     private long round;
     private long beatAt;
@@ -59,7 +60,7 @@ final class Leadership {
         boolean restored = members != null && server.listener.restored();
         return calendar < 0 && !restored
                 ? InternalEntryCodec.noOp()
-                : InternalEntryCodec.calendar(Math.max(0, calendar - server.time.advance(server.now)), restored);
+                : InternalEntryCodec.calendar(Math.max(0, calendar - server.time.last()), restored);
     }
 
     /**
@@ -73,7 +74,11 @@ final class Leadership {
         return server.commitIndex >= noOpIndex;
     }
 
-    boolean handsOver() {
+    boolean acceptsProposals() {
+        return !handsOver() && !noOpDue;
+    }
+
+    private boolean handsOver() {
         return transferTo != null;
     }
 
@@ -130,13 +135,36 @@ final class Leadership {
         server.stepDown();
     }
 
-    void tick() {
+    void advanceClock() {
         server.time.advance(server.now);
-        boolean stoodStill = server.time.stoodStill();
-        boolean alone = server.selfVotes() && server.majority() == 1;
-        if (stoodStill && alone && server.storage.roomFor(InternalEntryCodec.noOp().length)) {
-            begin(); // its first entry tells the calendar, as after a restart
-        } else if ((stoodStill && !alone) || misses()) {
+        if (noOpDue) {
+            beginAgain();
+        }
+    }
+
+    /**
+     * The cluster time skips the stall, and the next no-op adds it to the calendar. That must precede all new proposals,
+     * or the stall would be taken from their delays and times to live.
+     */
+    void resumeAfterStall() {
+        server.time.anchor(server.now);
+        beginAgain();
+    }
+
+    /** A sole voter needs no election for a new no-op, only disk space. Until it has that, it still serves reads. */
+    private void beginAgain() {
+        if (!server.selfVotes() || server.majority() > 1) {
+            server.stepDown();
+            return;
+        }
+        noOpDue = !server.storage.roomFor(InternalEntryCodec.noOp().length);
+        if (!noOpDue) {
+            begin();
+        }
+    }
+
+    void tick() {
+        if (misses()) {
             server.stepDown();
         }
     }
@@ -182,7 +210,7 @@ final class Leadership {
     }
 
     private void beat(FollowerProgress f, long number) {
-        long time = server.time.advance(server.now);
+        long time = server.time.last();
         server.send(f.member.incarnation(), new Heartbeat(term, number, server.commitIndex, time));
         f.commitSent = server.commitIndex;
     }
@@ -345,11 +373,11 @@ final class Leadership {
         }
     }
 
-    List<FollowerStatus> status() {
+    List<FollowerStatus> status(long now) {
         List<FollowerStatus> all = new ArrayList<>();
         for (FollowerProgress f : followers.values()) {
             if (f.removedBy == 0) {
-                long silent = f.heard ? (server.now - f.heardAt) / 1_000_000 : -1;
+                long silent = f.heard ? (now - f.heardAt) / 1_000_000 : -1;
                 long lag = server.storage.lastIndex() - f.match;
                 all.add(new FollowerStatus(f.member, f.state, f.match, lag, silent, f.inFlightBytes()));
             }

@@ -22,7 +22,7 @@ final class Proposals {
 
     long add(boolean internal, byte[] payload) {
         long index = server.storage.lastIndex() + buffer.size() + 1;
-        buffer.add(new Entry(index, term, internal, server.time.advance(server.now), payload));
+        buffer.add(new Entry(index, term, internal, server.time.last(), payload));
         uncommitted.add(new Size(index, payload.length));
         uncommittedBytes += payload.length;
         bufferBytes += payload.length;

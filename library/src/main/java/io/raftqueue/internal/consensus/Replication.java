@@ -69,8 +69,7 @@ final class Replication {
         }
         server.send(
                 f.member.incarnation(),
-                new AppendRequest(
-                        leadership.term, prev, prevTerm, server.commitIndex, server.time.advance(server.now), entries));
+                new AppendRequest(leadership.term, prev, prevTerm, server.commitIndex, server.time.last(), entries));
         f.commitSent = server.commitIndex;
         if (entries.isEmpty()) {
             f.probing = true;

@@ -13,7 +13,7 @@ final class Server {
     final RandomGenerator random;
     final RaftRules rules;
     final Configurations configurations = new Configurations();
-    final ClusterTime time;
+    final ClusterTime time = new ClusterTime();
     final Election election;
     final FollowerLog followerLog;
     final Reads reads;
@@ -48,7 +48,6 @@ final class Server {
         this.listener = listener;
         this.random = random;
         this.rules = rules;
-        this.time = new ClusterTime(options.quorumTimeout().toNanos());
         this.election = new Election(this);
         this.followerLog = new FollowerLog(this);
         this.reads = new Reads(this);

@@ -142,8 +142,7 @@ final class Applier {
 
     /** Whether the leader appended it just now, by the cluster's time, and this node is not catching up. */
     private boolean isNew(Entry entry) {
-        return entry.term() == core.consensus.term()
-                && core.consensus.clusterTime(core.now()) - entry.time() < NEW_MILLIS;
+        return entry.term() == core.consensus.term() && core.consensus.clusterTime() - entry.time() < NEW_MILLIS;
     }
 
     /** The checksum is right, so the bytes are not damaged: another release wrote them. The node stops. */

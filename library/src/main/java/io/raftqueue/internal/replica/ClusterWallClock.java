@@ -35,7 +35,7 @@ final class ClusterWallClock {
 
     private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** What a clock, or another member's calendar, showed at a time of this machine's monotonic clock. */
+    /** What another member's clock showed at a time of this machine's monotonic clock. */
     private record Told(long millis, long at) {
         long millis(long now) {
             return millis + TimeUnit.NANOSECONDS.toMillis(now - at);
@@ -56,12 +56,6 @@ final class ClusterWallClock {
     /** The note that a power cut would leave, at worst. */
     private @Nullable ClockNote kept;
 
-    /** The wall clock as the newest tick began. */
-    private @Nullable Told wall;
-
-    /** The end of this member's last stall, while what waited through it may seem to be new. */
-    private @Nullable Long stalledUntil;
-
     private long seenAhead;
 
     ClusterWallClock(ReplicaCore core) {
@@ -77,23 +71,6 @@ final class ClusterWallClock {
         }
     }
 
-    /** Call it before anything that takes time, such as the fsync of a vote. */
-    void tickBegins(long now) {
-        if (wall != null && TimeUnit.NANOSECONDS.toMillis(now - wall.at()) > LIVE_MILLIS) {
-            stalledUntil = now;
-        } else if (stalledUntil != null && TimeUnit.NANOSECONDS.toMillis(now - stalledUntil) > 2 * LIVE_MILLIS) {
-            stalledUntil = null;
-        }
-        wall = new Told(core.world.wallMillis().getAsLong(), now);
-    }
-
-    /** The wall clock at this time. Read later, it would count twice what passed between: the cluster's time goes on from now. */
-    private long wallMillis(long now) {
-        return wall != null && wall.at() == now
-                ? wall.millis()
-                : core.world.wallMillis().getAsLong();
-    }
-
     /** What this member knows of the clocks; null if nothing yet. From any thread. */
     @Nullable
     ClockNote latest() {
@@ -101,14 +78,14 @@ final class ClusterWallClock {
     }
 
     /** In milliseconds, as far as this member knows. */
-    long now(long now) {
-        return core.consensus.clusterTime(now) + core.state().calendarAhead();
+    long millis() {
+        return core.consensus.clusterTime() + core.state().calendarAhead();
     }
 
     /** A member wants to lead: tells it what time it is here. */
     void tell(UUID candidate) {
         if (latest != null && shared()) {
-            core.membership.send(candidate, new PeerMessage.Calendar(measured(latest, core.now())));
+            core.membership.send(candidate, new PeerMessage.Calendar(measured(latest)));
         }
     }
 
@@ -116,8 +93,12 @@ final class ClusterWallClock {
         others.put(member, new Told(millis, now));
     }
 
-    private long measured(ClockNote note, long now) {
-        return wallMillis(now) - note.wallAhead();
+    private long wallMillis() {
+        return core.stalls.latest().wallMillis();
+    }
+
+    private long measured(ClockNote note) {
+        return wallMillis() - note.wallAhead();
     }
 
     /** Whether every member can read the calendar, now and in future. */
@@ -139,7 +120,7 @@ final class ClusterWallClock {
                 times[known++] = told.millis(now);
             } else if (latest != null
                     && member.incarnation().equals(core.world.self().incarnation())) {
-                times[known++] = measured(latest, now);
+                times[known++] = measured(latest);
             }
         }
         Arrays.sort(times, 0, known);
@@ -151,10 +132,10 @@ final class ClusterWallClock {
         if (silent < 0 || silent >= LIVE_MILLIS || !isKnown()) {
             return;
         }
-        long time = core.consensus.clusterTime(now);
+        long time = core.consensus.clusterTime();
         // The clock of the leader went on since its last message.
         long calendar = time + core.state().calendarAhead() + silent;
-        long wallAhead = believed(wallMillis(now) - calendar);
+        long wallAhead = believed(wallMillis() - calendar);
         ClockNote note = new ClockNote(core.consensus.term(), time, wallAhead, shared());
         latest = note;
         if (!noting && isNews(note, now)) {
@@ -164,12 +145,12 @@ final class ClusterWallClock {
     }
 
     /**
-     * A stall looks like a clock that was set: by a message that waited through it, and in the tick in which it begins. So
-     * the older value stands until two ticks without a stall agree. A leader has the time from no message: for it any two
-     * ticks do, else a slow disk would hide from it that its clock was set.
+     * To a follower, a heartbeat that was delayed by a stall looks as if its wall clock had been set. So the older value
+     * stands until two ticks without a recent stall agree. A leader takes its time from no message, so any two ticks do:
+     * otherwise a slow disk would hide from it that its clock was set.
      */
     private long believed(long wallAhead) {
-        boolean fresh = stalledUntil == null || core.consensus.role() == RaftRole.LEADER;
+        boolean fresh = !core.stalls.recentlyStalled() || core.consensus.role() == RaftRole.LEADER;
         boolean steady = fresh && Math.abs(wallAhead - seenAhead) <= SET_MILLIS;
         seenAhead = wallAhead;
         return steady || latest == null ? wallAhead : latest.wallAhead();

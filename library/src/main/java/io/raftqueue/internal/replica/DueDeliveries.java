@@ -74,7 +74,7 @@ final class DueDeliveries {
         boolean more = core.state().due(core.state().time()) != null;
         if (passing.isDone() && (more || now - passedAt >= PASS_NANOS)) {
             passedAt = now;
-            String queue = core.state().due(core.wallClock.now(now));
+            String queue = core.state().due(core.wallClock.millis());
             if (queue != null) {
                 passing = new CompletableFuture<>();
                 submit(new PassTime(queue), passing, now);

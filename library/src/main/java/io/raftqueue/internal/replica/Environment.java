@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
  * @param forces calls fsync on the log, and never waits for other disk work
  * @param encodings encodes the state, and never waits for the disk
  * @param raftThread runs a task on the raft thread, later
- * @param nanoTime for metrics only
+ * @param nanoTime this machine's monotonic clock
  * @param wallMillis this machine's wall clock, in milliseconds
  * @param heap shared by all nodes of this JVM
  */

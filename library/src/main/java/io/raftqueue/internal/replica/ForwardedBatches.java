@@ -75,12 +75,10 @@ final class ForwardedBatches {
 
     /**
      * Whether anything may be appended now: everything up to this term's no-op is applied, the disk has some room, and
-     * not too much is uncommitted. Not after a stall: the calendar would make up for it behind those entries, and take it from
-     * their delays and times to live.
+     * not too much is uncommitted.
      */
     private boolean accepts() {
         return core.ready()
-                && !core.consensus.stoodStill(core.now())
                 && !core.membership.cluster().awaitsOlderCluster()
                 && core.consensus.uncommittedBytes() <= mostBytes
                 && core.log.roomFor(0);
@@ -134,7 +132,7 @@ final class ForwardedBatches {
         lacking = room ? lacking : forward.batch().length;
         byte[] batch = room ? forward.batch() : NoRoom.withoutMessages(forward.batch());
         long index = core.consensus.propose(batch, core.now());
-        if (index > 0) { // else this node is handing over leadership
+        if (index > 0) { // else the leader takes no proposals now, and the member sends it again
             proposed.put(member, new Proposed(epoch, forward.serial()));
             newestOfOthers = member.equals(core.world.self().incarnation()) ? newestOfOthers : index;
         }

@@ -194,13 +194,14 @@ final class PublishedStatus {
         if (cause != null) {
             return List.of("failed: " + reason(cause));
         }
-        String obstacle = lifecycle.isClosing() ? "closed" : readiness.obstacle(f, ageMillis(now), now);
+        String obstacle = lifecycle.isClosing() ? "closed" : readiness.obstacle(f, now);
         return obstacle == null ? List.of() : List.of(obstacle);
     }
 
-    /** Whether the known leader may be outdated: the facts are old, or this node leads and commits nothing. */
+    /** Whether the known leader may be outdated: the raft thread is stalled, or this node leads and commits nothing. */
     private boolean outdated(Facts f, long now) {
-        return !lifecycle.isClosing() && Math.max(ageMillis(now), f.stuckMillis()) > Readiness.PATIENCE_MILLIS;
+        return !lifecycle.isClosing()
+                && (core.stalls.ongoingStallMillis(now) > 0 || f.stuckMillis() > Readiness.PATIENCE_MILLIS);
     }
 
     private static @Nullable Member leader(Facts f, boolean outdated) {

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftThread {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long MAX_PEER_BYTES =
             Math.min(64L << 20, HeapBudget.ofThisProcess().heap() / 16);
 
@@ -31,16 +30,14 @@ final class RaftThread {
 
     /** What it runs besides the tasks. */
     interface Core {
-        void start(long now);
+        void start();
 
-        void tick(long now);
+        /** Moves the core's time to the present. Tasks, {@link #tick} and {@link #endOfBatch} use the latest sample. */
+        ClockSample sampleClocks();
 
-        /** Whether a batch may end without a tick after a stall. */
-        default boolean tickMayWait() {
-            return true;
-        }
+        void tick();
 
-        void endOfBatch(long now);
+        void endOfBatch();
 
         /** How long to wait for tasks before the next batch. */
         long idleNanos();
@@ -68,6 +65,7 @@ final class RaftThread {
 
     // These belong to whoever runs the batch.
     private long tickedAt;
+    private boolean stalledSinceTick;
     private boolean tickDeferred;
 
     /** @param onFailure called once, on the raft thread, which then ends */
@@ -155,6 +153,7 @@ final class RaftThread {
         Throwable failed = null;
         long next = System.nanoTime();
         try {
+            sampleClocks(core);
             task.run();
             next = endBatch(core);
         } catch (Throwable e) {
@@ -176,11 +175,14 @@ final class RaftThread {
     private void run(Core core) {
         Iterator<Work> work = Collections.emptyIterator();
         try {
-            core.start(System.nanoTime());
+            core.start();
             tickedAt = System.nanoTime();
             long next = tickedAt;
             while (!stopping) {
                 work = take(core, next).iterator();
+                if (work.hasNext()) {
+                    sampleClocks(core);
+                }
                 while (work.hasNext()) {
                     work.next().task().run();
                 }
@@ -196,19 +198,27 @@ final class RaftThread {
         }
     }
 
+    private long sampleClocks(Core core) {
+        ClockSample sample = core.sampleClocks();
+        stalledSinceTick |= sample.stall() != ClockSample.Stall.NONE;
+        return sample.nanos();
+    }
+
     /** Returns when the next batch is due, even without tasks. */
     private long endBatch(Core core) {
-        long now = System.nanoTime();
+        // A task may have blocked on the disk. The commands that are proposed next must not lose that time.
+        long now = sampleClocks(core);
         if (now - tickedAt >= TICK_NANOS) {
             // After a stall, heartbeats wait in the queue or in a connection. They go first, or the leader would be
-            // missed.
-            tickDeferred = !tickDeferred && now - tickedAt >= LATE_NANOS && core.tickMayWait();
+            // missed. Never twice in a row: on a slow disk, every batch is a stall.
+            tickDeferred = stalledSinceTick && !tickDeferred;
+            stalledSinceTick = false;
             tickedAt = now;
             if (!tickDeferred) {
-                core.tick(now);
+                core.tick();
             }
         }
-        core.endOfBatch(now);
+        core.endOfBatch();
         return System.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());
     }
 

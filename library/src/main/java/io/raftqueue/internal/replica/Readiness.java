@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * second, as its callers do. An answer shows that it reached the leader and has applied what was committed then.
  */
 final class Readiness {
-    /** How long the leader, the disk or the raft thread may be silent before this node counts as not ready. */
-    static final long PATIENCE_MILLIS = 3_000;
+    /** The leader and the disk may be silent for as long as the raft thread before this node counts as not ready. */
+    static final long PATIENCE_MILLIS = StallDetector.UNRESPONSIVE_MILLIS;
 
     private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -68,13 +68,14 @@ final class Readiness {
 
     /** Why it cannot serve; null when it can. */
     @Nullable
-    String obstacle(Facts f, long ageMillis, long now) {
+    String obstacle(Facts f, long now) {
         long fsyncMillis = core.fsyncLatency.runningMillis(now);
         if (fsyncMillis > PATIENCE_MILLIS) {
             return "the disk does not answer: an fsync has taken " + TimeText.about(fsyncMillis) + " so far";
         }
-        if (ageMillis > PATIENCE_MILLIS) {
-            return "stands still for " + TimeText.about(ageMillis)
+        long stallMillis = core.stalls.ongoingStallMillis(now);
+        if (stallMillis > 0) {
+            return "stands still for " + TimeText.about(stallMillis)
                     + ": the disk does not answer, or the machine has no time for it";
         }
         String outside = outside(f);

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member: consensus, log, state, sessions and membership, without a clock, thread or socket of its own. One thread
- * at a time runs it: that thread passes in messages ({@link #receive}), commands and {@link #tick}s, then calls
- * {@link #endOfBatch} once, which appends, sends, calls fsync, commits, applies and answers.
+ * at a time runs it, in batches: that thread calls {@link #sampleClocks}, passes in messages ({@link #receive}), commands
+ * and {@link #tick}s, then calls {@link #endOfBatch} once, which appends, sends, calls fsync, commits, applies and answers.
  *
  * <p>An exception from here means that the node must stop: the caller marks it as failed before it sends or answers
  * anything more.
@@ -53,6 +53,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
 
     final Environment world;
     final SegmentedLog log;
+    final StallDetector stalls;
     final HeapRoom heap;
     final OpenCalls calls;
     final ClientSession session;
@@ -86,6 +87,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
     ReplicaCore(Environment world, Rulebook rulebook) {
         this.world = world;
         this.log = world.log();
+        this.stalls = new StallDetector(
+                world.nanoTime(), world.wallMillis(), world.consensus().quorumTimeout());
         UUID self = world.self().incarnation();
         long epoch = ClientSession.epochOf(
                 world.self().identity().epoch(), world.uuids().get().hashCode());
@@ -124,8 +127,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
 
     /** Loads the newest snapshot and begins. */
     @Override
-    public void start(long time) {
-        now = time;
+    public void start() {
+        now = stalls.sample().nanos();
         SnapshotPoint point = null;
         StoredSnapshot snapshot = log.snapshot();
         if (snapshot != null) {
@@ -146,52 +149,51 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         return new SnapshotPoint(snapshot.index(), snapshot.term(), snapshot.clusterTime(), configuration);
     }
 
-    void receive(Envelope envelope, long time) {
-        now = time;
-        membership.receive(envelope, time);
+    /** The only place where time moves. So a stall is handled before anything can be proposed with the time after it. */
+    @Override
+    public ClockSample sampleClocks() {
+        ClockSample sample = stalls.sample();
+        now = sample.nanos();
+        if (sample.stall() == ClockSample.Stall.LONG) {
+            consensus.resumeAfterStall(now);
+        } else {
+            consensus.advanceClock(now);
+        }
+        return sample;
+    }
+
+    void receive(Envelope envelope) {
+        membership.receive(envelope, now);
     }
 
     /** A second process uses the identity of a data directory. */
-    void refuseSecondProcess(Envelope envelope, long time) {
-        now = time;
-        membership.refusals().secondProcess(envelope, time);
+    void refuseSecondProcess(Envelope envelope) {
+        membership.refusals().secondProcess(envelope, now);
     }
 
-    void peerLost(UUID peer, long time) {
-        now = time;
+    void peerLost(UUID peer) {
         membership.lost(peer);
-        consensus.peerUnreachable(peer, time);
+        consensus.peerUnreachable(peer, now);
     }
 
     @Override
-    public void tick(long time) {
-        now = time;
-        wallClock.tickBegins(time);
-        consensus.tick(time);
-        membership.tick(time);
-        session.tick(time);
+    public void tick() {
+        consensus.tick(now);
+        membership.tick(now);
+        session.tick(now);
         if (consensus.full()) {
             reads.refuseBehind(log.lastIndex(), disk::refusal);
         }
         reads.tick();
         reads.applied(state().appliedIndex()); // for those that were held back
         endCallsOfRemoved();
-        wallClock.tick(time);
-        deliveries.tick(time);
-        transfers.tick(time);
-        snapshots.tick(time);
-        disk.tick(time);
-        diskSpace.tick(time);
-        membership.tell(disk.figures().belowWatermark(), time);
-    }
-
-    /**
-     * A leader must notice that it stood still before it proposes more. Else the calendar would make up for that time after
-     * those entries, and take it from their delays and times to live.
-     */
-    @Override
-    public boolean tickMayWait() {
-        return consensus.role() != RaftRole.LEADER;
+        wallClock.tick(now);
+        deliveries.tick(now);
+        transfers.tick(now);
+        snapshots.tick(now);
+        disk.tick(now);
+        diskSpace.tick(now);
+        membership.tell(disk.figures().belowWatermark(), now);
     }
 
     private void endCallsOfRemoved() {
@@ -209,25 +211,24 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
 
     /** Processes everything that was passed in since the last call. */
     @Override
-    public void endOfBatch(long time) {
-        now = time;
+    public void endOfBatch() {
         actOnConsensus();
-        session.pump(time);
+        session.pump(now);
         reads.pump();
         forwarded.pump();
-        consensus.flush(time, forwarded.newestOfOthers());
+        consensus.flush(now, forwarded.newestOfOthers());
         boolean othersSuffice = leadsOthers();
         sync.pump(othersSuffice);
         long durable = log.durableIndex();
-        consensus.flush(time, forwarded.newestOfOthers());
+        consensus.flush(now, forwarded.newestOfOthers());
         sync.awaited(!othersSuffice || consensus.awaitsOwnCopy(), durable);
         applier.apply();
-        if (session.busyNanos(time) == 0) { // else the next entry tells it, which saves a third of all messages
-            consensus.sendCommit(time);
+        if (session.busyNanos(now) == 0) { // else the next entry tells it, which saves a third of all messages
+            consensus.sendCommit(now);
         }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
-        world.events().batchEnded(time);
+        world.events().batchEnded(now);
     }
 
     /** Whether this member leads, and the others can commit without its copy. */
@@ -387,6 +388,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         return applier.state();
     }
 
+    /** The monotonic clock at the latest sample. */
     long now() {
         return now;
     }

@@ -150,9 +150,9 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         }
         Verdict verdict = speaks(source, envelope.sender());
         if (verdict == Verdict.HEAR) {
-            thread.executeForPeer(() -> core().receive(envelope, System.nanoTime()), frame.length, atLeisure);
+            thread.executeForPeer(() -> core().receive(envelope), frame.length, atLeisure);
         } else if (verdict == Verdict.REFUSE) {
-            thread.executeForPeer(() -> core().refuseSecondProcess(envelope, System.nanoTime()), frame.length, false);
+            thread.executeForPeer(() -> core().refuseSecondProcess(envelope), frame.length, false);
         }
     }
 
@@ -197,7 +197,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         UUID peer = members.remove(from);
         if (peer != null && live.ended(peer, from)) {
             LOG.debug("the connection from {} ended", peer);
-            thread.execute(() -> core().peerLost(peer, System.nanoTime()), () -> {});
+            thread.execute(() -> core().peerLost(peer), () -> {});
         }
     }
 }

@@ -223,7 +223,7 @@ final class ReplicaStack {
 
     /** On the raft thread: hands leadership over and completes when nothing is in flight, or at the deadline. */
     void leaveBy(long deadline, CompletableFuture<Void> left) {
-        long now = System.nanoTime();
+        long now = core.now();
         if (core.session.idle() && core.consensus.role() == RaftRole.LEADER) {
             core.membership.reach().handOver(any -> true, now);
         }

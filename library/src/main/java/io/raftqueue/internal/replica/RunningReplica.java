@@ -308,8 +308,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
                     members.computeIfAbsent(message.holder(), core.membership::nameOf);
                 }
             }
-            return new Messages(
-                    figures == null ? 0 : figures.uid(), messages, core.wallClock.now(System.nanoTime()), members);
+            return new Messages(figures == null ? 0 : figures.uid(), messages, core.wallClock.millis(), members);
         });
     }
 
@@ -357,7 +356,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public void askToJoin(String raftAddress) {
         HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH);
-        stack.raft.execute(() -> core.membership.askToJoin(raftAddress, System.nanoTime()), () -> {});
+        stack.raft.execute(() -> core.membership.askToJoin(raftAddress, core.now()), () -> {});
     }
 
     @Override
@@ -375,7 +374,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void handOver(String id) {
-        stack.raft.execute(() -> core.membership.reach().handOverTo(id, System.nanoTime()), () -> {});
+        stack.raft.execute(() -> core.membership.reach().handOverTo(id, core.now()), () -> {});
     }
 
     private CompletableFuture<JoinOutcome> membership(
@@ -387,9 +386,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
                 new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
         return enter(change, null, call -> {
             if (call.begin()) {
-                core.membership
-                        .requests()
-                        .add(kind, id, raftAddress, force, call.caller, deadlineNanos, System.nanoTime());
+                core.membership.requests().add(kind, id, raftAddress, force, call.caller, deadlineNanos, core.now());
             }
         });
     }

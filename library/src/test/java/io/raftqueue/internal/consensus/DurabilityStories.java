@@ -176,7 +176,7 @@ final class DurabilityStories {
         long first = a.storage.entry(c.propose(a)).time();
         assertThat(first).isBetween(5000L, 10_000L);
         c.run(400);
-        long heard = b.consensus.clusterTime(b.now());
+        long heard = b.consensus.clusterTime();
         a.crash();
         c.now += 60_000 * SimulatedCluster.MILLI;
         c.elect(b);
@@ -199,9 +199,8 @@ final class DurabilityStories {
         c.settle();
         c.isolate(a);
         c.now += 60_000 * SimulatedCluster.MILLI; // nobody leads meanwhile, and a does not know
-        assertThat(a.consensus.clusterTime(a.now()))
-                .as("stands still with its leader")
-                .isLessThan(20_000);
+        a.sampleClock();
+        assertThat(a.consensus.clusterTime()).as("stands still with its leader").isLessThan(20_000);
         c.elect(b);
         long begun = b.storage.entry(c.propose(b)).time();
         assertThat(begun).isLessThan(20_000);

@@ -29,6 +29,7 @@ final class SimulatedServer implements ConsensusListener {
     double clockRate = 1;
     private long clockBase;
     private long clockAt;
+    private long sampledAt;
     /** Calls that wait for their command to be applied here. */
     final Map<Integer, SimulatedClient> waiting = new HashMap<>();
     /** Reads that wait: id to the index they were promised, or -1. */
@@ -70,6 +71,7 @@ final class SimulatedServer implements ConsensusListener {
                 this,
                 new SplittableRandom(cluster.random.nextLong()),
                 cluster.rules);
+        sampledAt = now();
         consensus.start(s == null ? null : s.point(), now());
         flush();
     }
@@ -86,7 +88,19 @@ final class SimulatedServer implements ConsensusListener {
         cluster.log(() -> name() + " crashes");
     }
 
+    /** What the owner of a {@link Consensus} does before each batch. */
+    void sampleClock() {
+        long now = now();
+        if (now - sampledAt > cluster.options.quorumTimeout().toNanos()) {
+            consensus.resumeAfterStall(now);
+        } else {
+            consensus.advanceClock(now);
+        }
+        sampledAt = now;
+    }
+
     void flush() {
+        sampleClock();
         dirty = false;
         consensus.flush(now());
         if (consensus.commitIndex() > applied) {
@@ -96,10 +110,12 @@ final class SimulatedServer implements ConsensusListener {
 
     void receive(Envelope e) {
         dirty = true;
+        sampleClock();
         consensus.receive(e, now());
     }
 
     void tick() {
+        sampleClock();
         consensus.tick(now());
         flush();
     }

@@ -111,7 +111,7 @@ class StrangersTest {
                 follower.flush();
             }
         }
-        assertThat(follower.consensus.clusterTime(follower.now())).isLessThan(1L << 40);
+        assertThat(follower.consensus.clusterTime()).isLessThan(1L << 40);
     }
 
     /** Their terms decide elections. */

@@ -83,11 +83,13 @@ class ClusterEventLogTest {
                 () -> node.now)) {
             for (int i = 0; i < 100; i++) {
                 node.now += 500_000_000;
+                core.sampleClocks();
                 both.look();
             }
             assertThat(lines.told()).singleElement().asString().contains("app1:3001");
             for (int i = 0; i < 100; i++) {
                 node.now += 500_000_000;
+                core.sampleClocks();
                 both.look();
             }
             assertThat(lines.told()).singleElement().asString().contains("app2:3001");

@@ -194,8 +194,7 @@ class ClusterIdentityTest {
                 new PeerMessage.Presence(false),
                 new HelloAnswer("node01", "app1:3001", "app1:3000", older, true, "node01", "app1:3001", "app1:3001"))) {
             core.receive(
-                    new PeerMessage.Envelope(older, LoneCore.LEADER, "node01", "app1:3001", LoneCore.SELF, message),
-                    node.now);
+                    new PeerMessage.Envelope(older, LoneCore.LEADER, "node01", "app1:3001", LoneCore.SELF, message));
         }
     }
 

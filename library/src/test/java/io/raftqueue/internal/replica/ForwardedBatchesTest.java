@@ -132,7 +132,8 @@ class ForwardedBatchesTest {
     @Test
     void whatComesBeforeTheNoOpIsAppliedWaitsOnceEach() {
         core.consensus.restart(node.now);
-        core.tick(node.now += 10_000 * LoneCore.MILLI);
+        node.now += 10_000 * LoneCore.MILLI;
+        node.tick(core);
         assertThat(core.consensus.role()).isEqualTo(RaftRole.LEADER);
         assertThat(core.ready()).isFalse();
         for (int i = 0; i < 10; i++) {
@@ -230,7 +231,8 @@ class ForwardedBatchesTest {
         comes(A, 1, 1);
         assertThat(appended()).isEmpty();
         for (int i = 0; i < 100; i++) { // it gives up; in one step, it would have stood still
-            core.consensus.flush(node.now += 100 * LoneCore.MILLI);
+            node.now += 100 * LoneCore.MILLI;
+            core.consensus.flush(core.sampleClocks().nanos());
         }
         comes(A, 1, 1);
         assertThat(appended()).containsExactly("A1:1");

@@ -84,16 +84,21 @@ final class LoneCore {
                     }
                 },
                 new HeapBudget(1L << 40)));
-        core.start(now);
+        core.start();
         return core;
     }
 
     void pass(ReplicaCore core, int millis) {
         for (int i = 0; i < millis; i += 20) {
             now += 20 * MILLI;
-            core.tick(now);
+            tick(core);
             endOfBatch(core);
         }
+    }
+
+    void tick(ReplicaCore core) {
+        core.sampleClocks();
+        core.tick();
     }
 
     void hears(ReplicaCore core, RaftMessage message) {
@@ -104,7 +109,8 @@ final class LoneCore {
     }
 
     void receives(ReplicaCore core, PeerMessage message) {
-        core.receive(new PeerMessage.Envelope(CLUSTER, LEADER, "node01", "app1:3001", SELF, message), now);
+        core.sampleClocks();
+        core.receive(new PeerMessage.Envelope(CLUSTER, LEADER, "node01", "app1:3001", SELF, message));
         endOfBatch(core);
     }
 
@@ -116,7 +122,8 @@ final class LoneCore {
     }
 
     void endOfBatch(ReplicaCore core) {
-        core.endOfBatch(now);
+        core.sampleClocks();
+        core.endOfBatch();
         while (!forRaftThread.isEmpty()) {
             forRaftThread.remove().run();
         }

@@ -85,7 +85,7 @@ final class NodeFaults {
         for (SimulatedMember o : nodes.members) {
             if (SimulatedNodes.runs(o) && random.nextBoolean()) {
                 nodes.happened.add(Happening.LINK_BROKE);
-                nodes.run(o, () -> o.core.peerLost(gone.incarnation(), o.now()));
+                nodes.run(o, () -> o.task(() -> o.core.peerLost(gone.incarnation())));
                 o.dirty = true;
             }
         }

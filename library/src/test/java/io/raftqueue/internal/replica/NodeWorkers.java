@@ -308,7 +308,7 @@ final class NodeWorkers {
 
     /** With a live leader nothing stays leased much longer than it should. */
     private void requireEndedLeases(SimulatedMember leader) {
-        long time = leader.core.wallClock.now(leader.now());
+        long time = leader.core.wallClock.millis();
         for (StoredMessage m : leader.core
                 .state()
                 .messages(QUEUE, EnumSet.of(StoredState.LEASED, StoredState.DELAYED), 0, Integer.MAX_VALUE)) {

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A pause may begin after the raft thread has read the time of its tick, and before that tick reads the wall clock. */
+/** A pause may begin after the raft thread has sampled the clocks, and before the tick that uses the sample. */
 class PausedInATickTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -19,12 +19,12 @@ class PausedInATickTest {
         var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), 30_000, -1);
         story.answered(story.submit(node, new SendingCommand.SendEach(NodeStory.QUEUE, List.of(sending)), 30));
         story.passes(1);
-        long read = node.now();
+        node.core.sampleClocks();
         node.paused = true;
         story.passes(60);
         node.paused = false;
         if (inATick) {
-            node.core.tick(read);
+            node.core.tick();
         }
         story.passes(2);
 

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.internal.consensus.ConsensusOptions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,10 @@ import org.junit.jupiter.api.Timeout;
 class RaftThreadTest implements RaftThread.Core {
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final RaftThread raft = new RaftThread(failure::complete);
+    private final StallDetector stalls = new StallDetector(
+            System::nanoTime,
+            System::currentTimeMillis,
+            ConsensusOptions.defaults().quorumTimeout());
     private final AtomicInteger inside = new AtomicInteger();
     private final AtomicInteger overlaps = new AtomicInteger();
     private final AtomicInteger batches = new AtomicInteger();
@@ -31,7 +36,7 @@ class RaftThreadTest implements RaftThread.Core {
     private volatile Runnable disk = () -> {};
 
     @BeforeEach
-    void start() {
+    void startThread() {
         raft.start("node", this);
     }
 
@@ -41,16 +46,21 @@ class RaftThreadTest implements RaftThread.Core {
     }
 
     @Override
-    public void start(long now) {}
+    public void start() {}
 
     @Override
-    public void tick(long now) {
-        alone(ticks::incrementAndGet);
-        tickTimes.add(now);
+    public ClockSample sampleClocks() {
+        return stalls.sample();
     }
 
     @Override
-    public void endOfBatch(long now) {
+    public void tick() {
+        alone(ticks::incrementAndGet);
+        tickTimes.add(stalls.latest().nanos());
+    }
+
+    @Override
+    public void endOfBatch() {
         alone(batches::incrementAndGet);
         disk.run();
     }

@@ -110,6 +110,7 @@ class ReadinessTest {
         assertThat(status.role()).isEqualTo(Role.CANDIDATE);
         assertThat(status.leaderId()).isNull();
         assertThat(status.figures()).containsEntry(NodeFigure.STATUS_AGE_MILLIS.key(), 4_000.0);
+        node.pass(core, 20);
         board.post(node.now, true);
         assertThat(board.status().ready()).isTrue();
     }
@@ -120,7 +121,7 @@ class ReadinessTest {
         node.pass(core, 2_000);
         PublishedStatus board = new PublishedStatus(core);
         core.fsyncLatency.begin(node.now);
-        node.now += 4_000 * LoneCore.MILLI;
+        node.pass(core, 4_000);
         board.post(node.now, true);
         assertThat(board.status().notReady()).containsExactly("the disk does not answer: an fsync has taken 4s so far");
         assertThat(board.status().figures()).containsEntry(NodeFigure.FSYNC_RUNNING_MILLIS.key(), 4_000.0);

@@ -62,13 +62,18 @@ class ReplicaNetworkTest implements RaftThread.Core {
     }
 
     @Override
-    public void start(long now) {}
+    public void start() {}
 
     @Override
-    public void tick(long now) {}
+    public ClockSample sampleClocks() {
+        return core.sampleClocks();
+    }
 
     @Override
-    public void endOfBatch(long now) {}
+    public void tick() {}
+
+    @Override
+    public void endOfBatch() {}
 
     @Override
     public long idleNanos() {

@@ -55,6 +55,9 @@ final class SimulatedMember extends SilentEvents {
     /** Whoever reads a message's body from the log lacks the memory for it. */
     boolean noMemoryForBodies;
 
+    /** Called before each step of the raft thread; it stalls that thread by letting time pass. */
+    Consumer<BatchStep> atStep = step -> {};
+
     boolean up;
     /** Its directory was opened before. */
     private boolean begun;
@@ -116,7 +119,30 @@ final class SimulatedMember extends SilentEvents {
 
     /** The same clock, for whoever reads what this member shows. */
     private long nanoTime() {
+        atStep.accept(BatchStep.READ_MONOTONIC_CLOCK);
         return nodes.statusAges ? clock + (long) ((nodes.now - clockAt) * clockRate) : clock;
+    }
+
+    private long wallMillis() {
+        atStep.accept(BatchStep.READ_WALL_CLOCK);
+        return now() / SimulatedNodes.MILLI + wallError;
+    }
+
+    private void send(String to, PeerMessage.Envelope message) {
+        atStep.accept(BatchStep.SEND);
+        nodes.send(this, to, message);
+    }
+
+    /** Samples the clocks and then takes the step, as {@link RaftThread} does. */
+    private void step(BatchStep step, Runnable action) {
+        core.sampleClocks();
+        atStep.accept(step);
+        action.run();
+    }
+
+    /** Runs a task of the raft thread. */
+    void task(Runnable task) {
+        step(BatchStep.TASK, task);
     }
 
     void start() {
@@ -128,7 +154,7 @@ final class SimulatedMember extends SilentEvents {
                         new LocalNode(directory.identity(), "./" + name, address, "", begin, directory::adoptCluster),
                         nodes.options.startedAt(Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallError)),
                         log,
-                        (to, message) -> nodes.send(this, to, message),
+                        this::send,
                         Runnable::run,
                         diskTasks::add,
                         nodes.forcesApart ? this::force : Runnable::run,
@@ -137,7 +163,7 @@ final class SimulatedMember extends SilentEvents {
                         new SplittableRandom(nodes.random.nextLong()),
                         uuids,
                         this::nanoTime,
-                        () -> now() / SimulatedNodes.MILLI + wallError,
+                        this::wallMillis,
                         this,
                         new HeapBudget(1L << 40)),
                 nodes.rulebook);
@@ -148,7 +174,7 @@ final class SimulatedMember extends SilentEvents {
         comparedState = 0;
         nodes.log(() -> name + " starts as " + brief() + ", epoch "
                 + directory.identity().epoch());
-        core.start(now());
+        core.start();
         dirty = true;
     }
 
@@ -186,20 +212,20 @@ final class SimulatedMember extends SilentEvents {
 
     void receive(PeerMessage.Envelope e) {
         nodes.log(() -> name + " gets " + SimulatedNodes.brief(e.message()) + " of " + e.senderId());
-        core.receive(e, now());
+        task(() -> core.receive(e));
         dirty = true;
     }
 
     void flush() {
         do {
             while (!raftTasks.isEmpty()) {
-                raftTasks.remove().run();
+                task(raftTasks.remove());
                 dirty = true;
             }
             if (dirty) {
                 dirty = false;
                 do {
-                    core.endOfBatch(now());
+                    step(BatchStep.END_OF_BATCH, core::endOfBatch);
                 } while (core.behind());
                 heldUntil = nodes.now + disk.waited();
                 nodes.compare(this);
@@ -237,6 +263,11 @@ final class SimulatedMember extends SilentEvents {
         dirty = true;
     }
 
+    /** As another thread does while the raft thread is within a batch. */
+    void submitInNextBatch(Command command, CompletableFuture<Result> caller, long timeoutNanos) {
+        raftTasks.add(() -> submit(command, caller, timeoutNanos));
+    }
+
     void read(CompletableFuture<Void> caller, long patienceNanos) {
         OpenCall<Void> call = OpenCall.read(caller, now() + patienceNanos, now());
         if (core.calls.enter(call)) {
@@ -247,7 +278,7 @@ final class SimulatedMember extends SilentEvents {
 
     void tick() {
         core.calls.tick(now(), this::situation);
-        core.tick(now());
+        step(BatchStep.TICK, core::tick);
         nodes.interferes.accept(this);
         dirty = true;
         flush();

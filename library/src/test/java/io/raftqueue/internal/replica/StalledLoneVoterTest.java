@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The only voter leads on after a stall. What a learner forwards then must wait for the tick, as its own sends do. */
+/** The only voter leads on after a stall. What a learner forwards then must follow the new no-op, as its own sends do. */
 class StalledLoneVoterTest {
     private static boolean isAnswer(PeerMessage message) {
         return message instanceof PeerMessage.Consensus c

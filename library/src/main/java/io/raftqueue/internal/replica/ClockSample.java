@@ -1,0 +1,18 @@
+package io.raftqueue.internal.replica;
+
+/**
+ * Both clocks of this machine at one instant, as {@link StallDetector} read them.
+ *
+ * @param nanos the monotonic clock
+ * @param wallMillis the wall clock
+ * @param stall what the gap since the previous sample amounts to
+ */
+record ClockSample(long nanos, long wallMillis, Stall stall) {
+    enum Stall {
+        NONE,
+        /** Messages that are read next may be stale, and heartbeats may still wait to be read. */
+        SHORT,
+        /** Longer than the quorum timeout, so the others may have elected another leader. */
+        LONG
+    }
+}

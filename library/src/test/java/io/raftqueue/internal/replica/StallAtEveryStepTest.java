@@ -1,0 +1,111 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Stalls a whole cluster at each point that one member's raft thread passes while a send is committed, one point a run.
+ * Wherever the stall begins, it counts exactly once for delays and times to live, and not at all for leases.
+ */
+class StallAtEveryStepTest {
+    private static final int STALL_SECONDS = 60;
+
+    @ParameterizedTest(name = "{0} voters, on the leader: {1}")
+    @CsvSource({"1, true", "3, true", "3, false"})
+    void durationsHoldWhereverAStallBegins(int voters, boolean onLeader) {
+        Set<BatchStep> covered = EnumSet.noneOf(BatchStep.class);
+        try (var silent = new SilentProduct()) {
+            for (int point = 0; ; point++) {
+                Run run = new Run(voters, onLeader, point);
+                if (run.stalledAt == null) {
+                    break;
+                }
+                covered.add(run.stalledAt);
+                run.check("stall at point " + point + ", " + run.stalledAt);
+            }
+        }
+        Set<BatchStep> expected = EnumSet.allOf(BatchStep.class);
+        if (voters == 1) {
+            expected.remove(BatchStep.SEND);
+        }
+        assertThat(covered).containsAll(expected);
+    }
+
+    private static final class Run {
+        private final NodeStory story;
+        private int pointsLeft;
+        private BatchStep stalledAt;
+        private CompletableFuture<Result> sentAfterStall;
+
+        Run(int voters, boolean onLeader, int point) {
+            story = new NodeStory(voters);
+            call(send("due", 40_000, -1));
+            call(send("notDue", 100_000, -1));
+            call(send("expired", -1, 40_000));
+            call(send("leased", -1, -1));
+            assertThat(lease()).isEqualTo(1);
+            story.passes(2);
+
+            SimulatedMember member =
+                    onLeader ? story.leader() : story.followers().get(0);
+            pointsLeft = point;
+            member.atStep = step -> {
+                if (pointsLeft-- == 0) {
+                    stall(member, step);
+                }
+            };
+            CompletableFuture<Result> inFlight = story.submit(member, send("inFlight", -1, -1), 600);
+            member.raftTasks.add(() -> {});
+            story.answered(inFlight);
+            member.atStep = step -> {};
+        }
+
+        private void stall(SimulatedMember member, BatchStep step) {
+            stalledAt = step;
+            story.nodes.now += STALL_SECONDS * 1_000 * SimulatedNodes.MILLI;
+            sentAfterStall = new CompletableFuture<>();
+            member.submitInNextBatch(send("fresh", -1, 30_000), sentAfterStall, 30_000 * SimulatedNodes.MILLI);
+        }
+
+        void check(String where) {
+            assertThat(story.answered(sentAfterStall)).as(where).isInstanceOf(Result.SentEach.class);
+            story.passes(2);
+            assertThat(take("inFlight")).as("%s: the send in flight", where).isEqualTo(1);
+            assertThat(take("due")).as("%s: a delay of 40 s", where).isEqualTo(1);
+            assertThat(take("notDue")).as("%s: a delay of 100 s", where).isZero();
+            assertThat(take("expired")).as("%s: a time to live of 40 s", where).isZero();
+            assertThat(take("fresh"))
+                    .as("%s: a time to live of 30 s that began after it", where)
+                    .isEqualTo(1);
+            assertThat(lease()).as("%s: a lease of 30 s", where).isZero();
+        }
+
+        private static Command send(String queue, long delayMillis, long timeToLiveMillis) {
+            var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), delayMillis, timeToLiveMillis);
+            return new SendingCommand.SendEach(queue, List.of(sending));
+        }
+
+        private int take(String queue) {
+            return ((Result.Taken) call(new Command.Take(queue, 10))).count();
+        }
+
+        private int lease() {
+            return ((Result.Leased) call(new DeliveryCommand.Lease("leased", 1, 0, 30_000, 7))).count();
+        }
+
+        private Result call(Command command) {
+            story.within(30, () -> story.leaderOrNull() != null);
+            return story.answered(story.submit(story.leader(), command, 30));
+        }
+    }
+}
