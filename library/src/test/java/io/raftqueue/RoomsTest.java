@@ -195,7 +195,13 @@ class RoomsTest {
     @MethodSource("rooms")
     void aRoomKnowsOnlyWhatTheTableSays(String room, List<String> mayKnow) {
         String[] allowed = Stream.concat(
-                        Stream.of(room, "java..", "javax.management..", "org.jspecify.."), mayKnow.stream())
+                        Stream.of(
+                                room,
+                                "java..",
+                                "javax.management..",
+                                "org.jspecify..",
+                                "com.google.errorprone.annotations.."),
+                        mayKnow.stream())
                 .toArray(String[]::new);
         classes()
                 .that()

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import java.util.ArrayList;
@@ -32,12 +33,15 @@ final class MemberClocks {
     private record Stretch(long begin, long ahead) {}
 
     /** Two stretches of each member, the newer one first. */
+    @GuardedBy("this")
     private final Map<String, List<Stretch>> heard = new HashMap<>();
 
     /** How far this node's wall clock was ahead of its monotonic one when {@link #heard} began. */
+    @GuardedBy("this")
     private long ownThen;
 
     /** Members whose clocks were told to be wrong. */
+    @GuardedBy("this")
     private Set<String> told = Set.of();
 
     /** Another member sent a message at this time by its clock. It arrived now. */

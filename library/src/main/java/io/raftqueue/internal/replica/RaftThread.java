@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.HeapBudget;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -50,17 +51,28 @@ final class RaftThread {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition taskAdded = lock.newCondition();
     private final Condition drained = lock.newCondition();
+
+    @GuardedBy("lock")
     private List<Work> waiting = new ArrayList<>();
+
+    @GuardedBy("lock")
     private List<Work> spare = new ArrayList<>();
+
+    @GuardedBy("lock")
     private long peerBytes;
+
+    @GuardedBy("lock")
     private boolean ended;
 
     /** The core while the thread sleeps, and nobody stands in. */
+    @GuardedBy("lock")
     private @Nullable Core idle;
 
+    @GuardedBy("lock")
     private long wakeAt;
 
     /** Of the batch of a stand-in. */
+    @GuardedBy("lock")
     private @Nullable Throwable failure;
 
     // These belong to whoever runs the batch.
