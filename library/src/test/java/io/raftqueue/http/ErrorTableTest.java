@@ -55,7 +55,7 @@ class ErrorTableTest {
 
     @BeforeEach
     void read() throws IOException {
-        rows = Page.of("library/EXACTLY-ONCE.md").tables("## Errors and retries").stream()
+        rows = Page.of("library/docs/errors.md").tables("## Error reference").stream()
                 .map(cells -> new Row(cells.get(0), cells.get(1), cells.get(2), cells.get(4)))
                 .toList();
     }

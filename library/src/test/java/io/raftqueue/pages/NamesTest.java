@@ -80,7 +80,7 @@ class NamesTest {
 
     @Test
     void everyClassOfTheDesignExists() throws Exception {
-        Map<String, String> classes = named(CLASSES, List.of(Page.of("library/DESIGN.md")));
+        Map<String, String> classes = named(CLASSES, List.of(Page.of("library/docs/design.md"), Page.of("library/docs/benchmarks.md"), Page.of("library/docs/jgroups-raft.md")));
         assertThat(classes).containsKeys("ClientSession", "Consensus", "Applier");
         classes.keySet().removeIf(NamesTest::isClass);
         assertThat(classes).isEmpty();
@@ -103,7 +103,7 @@ class NamesTest {
     @Test
     void theMapOfTheCodeHasEveryPackage() throws Exception {
         List<String> packages = new ArrayList<>();
-        for (List<String> row : Page.of("library/DESIGN.md").tables("## The map of the code")) {
+        for (List<String> row : Page.of("library/docs/design.md").tables("## Package map")) {
             packages.addAll(Page.code(row.get(0)));
         }
         try (Stream<Path> folders = Files.list(Page.ROOT.resolve("library/src/main/java/io/raftqueue/internal"))) {

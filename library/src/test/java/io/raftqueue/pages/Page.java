@@ -45,7 +45,7 @@ public record Page(Path file, List<String> lines) {
 
     public static List<Page> all() throws IOException {
         List<Page> pages = new ArrayList<>();
-        for (String folder : List.of("", ".github", "library", "server-launcher")) {
+        for (String folder : List.of("", ".github", "library", "library/docs", "server-launcher", "server-launcher/docs")) {
             try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
                 for (Path file : files.filter(each -> each.toString().endsWith(".md"))
                         .sorted()
@@ -111,8 +111,12 @@ public record Page(Path file, List<String> lines) {
         return lines.subList(fence + 1, end(fence)).stream().collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** The cells of each row of the tables below a heading, up to the next heading; without the heads of the tables. */
-    public List<List<String>> tables(String heading) {
+    /** The body rows of the tables below each of these headings, up to the next heading. */
+    public List<List<String>> tables(String... headings) {
+        return Stream.of(headings).flatMap(heading -> rowsBelow(heading).stream()).toList();
+    }
+
+    private List<List<String>> rowsBelow(String heading) {
         int from = lines.indexOf(heading);
         if (from < 0) {
             throw new IllegalArgumentException(this + " has no heading " + heading);

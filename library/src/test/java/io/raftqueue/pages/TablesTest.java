@@ -31,7 +31,7 @@ class TablesTest {
     @Test
     void everySettingOfAQueueStandsThereWithItsDefault() throws Exception {
         List<String> page = new ArrayList<>();
-        for (List<String> row : Page.of("library/README.md").tables("## Queue settings")) {
+        for (List<String> row : Page.of("library/docs/settings.md").tables("## Reference")) {
             page.add(Page.code(row.get(0)).get(0) + " " + row.get(1).replaceFirst(",.*", ""));
         }
         List<String> program = new ArrayList<>();
@@ -51,7 +51,7 @@ class TablesTest {
     @Test
     void everySettingOfANodeStandsThere() throws Exception {
         Set<String> page = new TreeSet<>();
-        for (List<String> row : Page.of("library/README.md").tables("## Start a node")) {
+        for (List<String> row : Page.of("library/docs/embedding.md").tables("## Bootstrap modes", "## Builder options")) {
             page.add(Page.code(row.get(0)).get(0).replaceFirst("\\(.*", ""));
         }
         assertThat(Stream.of(RaftNodeBuilder.class.getDeclaredMethods())
@@ -63,7 +63,7 @@ class TablesTest {
 
     @Test
     void everyAttributeAndOperationOfTheBeansStandsThere() throws Exception {
-        List<List<String>> rows = Page.of("library/README.md").tables("## JMX");
+        List<List<String>> rows = Page.of("server-launcher/docs/jmx.md").tables("## MBeans");
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("default", io.raftqueue.codec.PayloadCodec.string()).send("a");
             for (String type : List.of("Node", "Queue")) {
@@ -104,8 +104,8 @@ class TablesTest {
     @Test
     void everyMethodOfEachHttpPathStandsThere() throws Exception {
         Map<String, Set<String>> page = new HashMap<>();
-        for (String heading : List.of("### Comments", "### Messages and queues", "### Workers", "### Operators")) {
-            for (List<String> row : Page.of("server-launcher/README.md").tables(heading)) {
+        for (String heading : List.of("## Comments", "## Messages and queues", "## Workers", "## Administration")) {
+            for (List<String> row : Page.of("server-launcher/docs/http-api.md").tables(heading)) {
                 for (String request : Page.code(row.get(0))) {
                     if (request.matches("(GET|POST|PUT|DELETE) /.*")) {
                         String path = request.replaceFirst(".* ", "").replaceAll("\\{\\w+}", "{}");

@@ -140,7 +140,7 @@ class CertsCommandTest {
     void opensslMakesNodesAsThePageSays() throws Exception {
         assumeTrue(hasOpenssl(), "there is no openssl here");
         certs("-cluster=shop", "node01=host1");
-        String lines = Page.of("server-launcher/README.md").blocks().stream()
+        String lines = Page.of("server-launcher/docs/security.md").blocks().stream()
                 .map(Page.Block::text)
                 .filter(text -> text.startsWith("openssl "))
                 .findFirst()

@@ -16,7 +16,7 @@ class FlagsTableTest {
 
     @Test
     void everyFlagStandsThereWithItsDefaultAndMeaning() throws Exception {
-        List<List<String>> rows = Page.of("server-launcher/README.md").tables("## Command line").stream()
+        List<List<String>> rows = Page.of("server-launcher/docs/configuration.md").tables("## Flags").stream()
                 .filter(row -> row.get(0).startsWith("`-"))
                 .toList();
         List<OptionSpec> flags = Main.commandLine(Map.of()).getCommandSpec().options().stream()

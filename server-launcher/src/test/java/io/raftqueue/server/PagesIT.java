@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every command of the first page and of the server's page, pasted into a terminal line by line, but for the ports. What a page
+ * Every command of the README and of the server's manual, pasted into a terminal line by line, but for the ports. What a page
  * shows behind a command is what it prints. The build itself and the demo behind it are left out: DemoIT runs that.
  */
 class PagesIT {
@@ -34,6 +34,19 @@ class PagesIT {
             + "|(?<=term )\\d+|[\\d.]+m?s\\b"
             + "|(?<=\"(?:cluster|last_contact|term|last_log_term|state_hash|receipt|applied_index|commit_index|last_log_index"
             + "|latest_configuration_index|state_hash_index)\":\")[^\"]+");
+
+    /** The order matters: each page continues with the cluster that the previous ones leave. */
+    private static final List<String> PAGES = List.of(
+            "README.md",
+            "server-launcher/docs/monitoring.md",
+            "server-launcher/docs/install.md",
+            "server-launcher/docs/configuration.md",
+            "server-launcher/docs/security.md",
+            "server-launcher/docs/http-api.md",
+            "server-launcher/docs/membership.md",
+            "server-launcher/docs/backup-restore.md",
+            "server-launcher/docs/export-import.md",
+            "server-launcher/docs/cli.md");
 
     private static final Pattern RECEIPT = Pattern.compile("(?<=\"receipt\":\")[^\"]+");
 
@@ -100,11 +113,19 @@ class PagesIT {
                 </configuration>
                 """);
 
-        paste(Page.of("README.md"));
-        paste(Page.of("server-launcher/README.md"));
-        paste(Page.of("server-launcher/COMMANDS.md"));
+        for (String page : PAGES) {
+            paste(Page.of(page));
+        }
 
         assertThat(terminals.stream().filter(each -> each.process().isAlive())).hasSize(6);
+    }
+
+    @Test
+    void everyPageWithCommandsIsRun() throws Exception {
+        assertThat(Page.all().stream()
+                        .filter(page -> page.blocks("sh").stream().anyMatch(block -> !block.text().startsWith(".ci/")))
+                        .map(Page::toString))
+                .containsExactlyInAnyOrderElementsOf(PAGES);
     }
 
     private void paste(Page page) throws Exception {
