@@ -82,7 +82,7 @@
       <artifactId>jazzer</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The page for people in a real browser, which is not in here: the tests use the chromium of the machine. -->
+    <!-- The web UI in a real browser, which is not in here: the tests use the chromium of the machine. -->
     <dependency>
       <groupId>com.microsoft.playwright</groupId>
       <artifactId>playwright</artifactId>

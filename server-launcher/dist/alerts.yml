@@ -15,7 +15,7 @@ groups:
       - alert: QueueTwoClusters
         expr: count by (job) (count by (job, cluster) (raftqueue_node_info{cluster!=""})) > 1
         for: 30s
-        annotations: { summary: "The nodes are in different clusters, and no message of one is in the other: see \"A second cluster\" in the manual." }
+        annotations: { summary: "The nodes are in different clusters, and no message of one is in the other: see \"A second cluster\" in server-launcher/docs/troubleshooting.md." }
 
       - alert: QueueNodeRemoved
         expr: raftqueue_removed == 1

@@ -6,7 +6,7 @@
 #   kubectl rollout status statefulset/raftqueue
 #   kubectl get secret raftqueue-tls -o jsonpath='{.data.ca\.crt}' | base64 -d > ca.pem
 #
-# For the page for people: kubectl port-forward service/raftqueue 3000, then https://localhost:3000 in a browser.
+# For the web UI: kubectl port-forward service/raftqueue 3000, then https://localhost:3000 in a browser.
 #
 # Clients in the same namespace use https://raftqueue:3000 with ca.pem and a token. For others, add raftqueue.NAMESPACE.svc to
 # dnsNames. More tokens: "queue token" again, then

@@ -4,7 +4,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 
 /**
- * One of any number of instances of a service. It is no node, but a client of the three nodes of the first page: it takes an order,
+ * One of any number of instances of a service. It is no node, but a client of the three nodes of the README: it takes an order,
  * and ships what any instance took, four orders at a time. Start and stop as many as you like.
  *
  * <pre>java -cp examples/target/examples.jar io.raftqueue.examples.Instance [HOST:PORT,HOST:PORT]</pre>

@@ -32,7 +32,7 @@ import org.jgroups.stack.Protocol;
 
 /**
  * jgroups-raft as it comes, tuned as well as we know, its log forced to disk, with a state machine that does nothing: the
- * baseline that our whole queue is measured against. It is not safe: see DESIGN.md.
+ * baseline that our whole queue is measured against. It is not safe: see jgroups-raft.md.
  */
 final class StockEngine implements AutoCloseable {
     static {

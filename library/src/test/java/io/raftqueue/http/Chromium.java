@@ -44,7 +44,7 @@ final class Chromium implements AutoCloseable {
                 .map(folder -> Path.of(folder, "chromium"))
                 .filter(Files::isExecutable)
                 .findFirst()
-                .orElseGet(() -> abort("there is no chromium here: the page for people is not looked at"));
+                .orElseGet(() -> abort("there is no chromium here: the web UI is not looked at"));
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page for people in a real browser, on a cluster of three. */
+/** The web UI in a real browser, on a cluster of three. */
 @Tag("campaign")
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

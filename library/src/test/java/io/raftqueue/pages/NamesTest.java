@@ -80,7 +80,12 @@ class NamesTest {
 
     @Test
     void everyClassOfTheDesignExists() throws Exception {
-        Map<String, String> classes = named(CLASSES, List.of(Page.of("library/docs/design.md"), Page.of("library/docs/benchmarks.md"), Page.of("library/docs/jgroups-raft.md")));
+        Map<String, String> classes = named(
+                CLASSES,
+                List.of(
+                        Page.of("library/docs/design.md"),
+                        Page.of("library/docs/benchmarks.md"),
+                        Page.of("library/docs/jgroups-raft.md")));
         assertThat(classes).containsKeys("ClientSession", "Consensus", "Applier");
         classes.keySet().removeIf(NamesTest::isClass);
         assertThat(classes).isEmpty();

@@ -45,7 +45,8 @@ public record Page(Path file, List<String> lines) {
 
     public static List<Page> all() throws IOException {
         List<Page> pages = new ArrayList<>();
-        for (String folder : List.of("", ".github", "library", "library/docs", "server-launcher", "server-launcher/docs")) {
+        for (String folder :
+                List.of("", ".github", "library", "library/docs", "server-launcher", "server-launcher/docs")) {
             try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
                 for (Path file : files.filter(each -> each.toString().endsWith(".md"))
                         .sorted()
@@ -113,7 +114,9 @@ public record Page(Path file, List<String> lines) {
 
     /** The body rows of the tables below each of these headings, up to the next heading. */
     public List<List<String>> tables(String... headings) {
-        return Stream.of(headings).flatMap(heading -> rowsBelow(heading).stream()).toList();
+        return Stream.of(headings)
+                .flatMap(heading -> rowsBelow(heading).stream())
+                .toList();
     }
 
     private List<List<String>> rowsBelow(String heading) {

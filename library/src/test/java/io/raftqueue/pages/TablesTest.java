@@ -51,7 +51,8 @@ class TablesTest {
     @Test
     void everySettingOfANodeStandsThere() throws Exception {
         Set<String> page = new TreeSet<>();
-        for (List<String> row : Page.of("library/docs/embedding.md").tables("## Bootstrap modes", "## Builder options")) {
+        for (List<String> row :
+                Page.of("library/docs/embedding.md").tables("## Bootstrap modes", "## Builder options")) {
             page.add(Page.code(row.get(0)).get(0).replaceFirst("\\(.*", ""));
         }
         assertThat(Stream.of(RaftNodeBuilder.class.getDeclaredMethods())

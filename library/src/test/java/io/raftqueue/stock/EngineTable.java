@@ -11,7 +11,7 @@ final class EngineTable {
     /**
      * One row.
      *
-     * @param id its name in DESIGN.md and in comments
+     * @param id its name in jgroups-raft.md and in comments
      * @param what goes wrong
      * @param stock plays it on the engine, and fails if nothing goes wrong
      * @param here play it on ours, and fail if anything goes wrong

@@ -123,7 +123,8 @@ class PagesIT {
     @Test
     void everyPageWithCommandsIsRun() throws Exception {
         assertThat(Page.all().stream()
-                        .filter(page -> page.blocks("sh").stream().anyMatch(block -> !block.text().startsWith(".ci/")))
+                        .filter(page -> page.blocks("sh").stream()
+                                .anyMatch(block -> !block.text().startsWith(".ci/")))
                         .map(Page::toString))
                 .containsExactlyInAnyOrderElementsOf(PAGES);
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces the consensus of jgroups-raft in the protocol stack, where {@code RaftHandle} finds it. The original loses
- * acknowledged writes (library/DESIGN.md, "JGroups and jgroups-raft"). This class answers from the node's status, and
+ * acknowledged writes (library/docs/jgroups-raft.md). This class answers from the node's status, and
  * passes appends on.
  */
 final class RaftProtocol extends RAFT {

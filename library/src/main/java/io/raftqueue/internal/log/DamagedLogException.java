@@ -20,7 +20,7 @@ public final class DamagedLogException extends LogException {
                 path + "/" + file + (offset < 0 ? "" : " at offset " + offset) + " is damaged: " + what
                         + ". Nothing in it was changed. Keep this directory. If a majority of the other nodes runs, start this"
                         + " node with an empty one: it gets everything from them, while an older copy would lose what was"
-                        + " acknowledged since. Otherwise see \"Restore after a disaster\" in the server's manual",
+                        + " acknowledged since. Otherwise see \"Restore after a disaster\" in server-launcher/docs/disaster-recovery.md",
                 cause);
         this.file = file;
         this.offset = offset;

@@ -127,7 +127,7 @@ final class MessageFilter {
             claimedBy = answer.clusterId();
             LOG.warn(
                     "{} at {} takes this node for a member of its cluster {}, but it belongs to cluster {}, and both"
-                            + " have data: see \"A second cluster\" in the server's manual",
+                            + " have data: see \"A second cluster\" in server-launcher/docs/troubleshooting.md",
                     e.senderId(),
                     e.senderAddress(),
                     theirs,

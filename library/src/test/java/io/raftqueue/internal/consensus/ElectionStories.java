@@ -7,7 +7,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.UUID;
 
-/** Rows E1 to E4, E6, E7, E9, E11 and E12 of the tables in DESIGN.md, and what else elections promise. */
+/** Rows E1 to E4, E6, E7, E9, E11 and E12 of the tables in jgroups-raft.md, and what else elections promise. */
 final class ElectionStories {
     static final List<Story> ALL = List.of(
             new Story(

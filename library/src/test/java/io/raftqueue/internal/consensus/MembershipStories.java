@@ -7,7 +7,7 @@ import io.raftqueue.internal.consensus.ConfigurationRefusedException.Reason;
 import java.util.List;
 import java.util.UUID;
 
-/** Rows E5, E8, E10, E13 and S6 of the tables in DESIGN.md, and what else changes of membership promise. */
+/** Rows E5, E8, E10, E13 and S6 of the tables in jgroups-raft.md, and what else changes of membership promise. */
 final class MembershipStories {
     static final List<Story> ALL = List.of(
             new Story(

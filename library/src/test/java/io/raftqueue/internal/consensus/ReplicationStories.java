@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 
-/** Rows C1 to C9 of the tables in DESIGN.md. */
+/** Rows C1 to C9 of the tables in jgroups-raft.md. */
 final class ReplicationStories {
     static final List<Story> ALL = List.of(
             new Story(

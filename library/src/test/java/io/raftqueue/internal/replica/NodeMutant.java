@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A whole cluster with one cure switched off, or one lie told to the checkers, which a campaign must notice.
  *
- * @param row of the tables in DESIGN.md, or what it is about
+ * @param row of the tables in jgroups-raft.md, or what it is about
  * @param twin of the consensus alone, whose stories tell of it too; null when there is none
  */
 record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<SimulatedNodes> change) {

@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica;
 
 import java.util.function.Consumer;
 
-/** What "Operating a cluster" tells an operator to do, mistakes that it warns of, and trouble that "ready" must not hide. */
+/** What the manual tells an operator to do, mistakes that it warns of, and trouble that "ready" must not hide. */
 enum OperatorStep {
     RESTART(OperatorHands::restart),
     RESTART_ALL(OperatorHands::restartAll),

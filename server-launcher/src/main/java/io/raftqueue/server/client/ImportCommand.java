@@ -42,7 +42,8 @@ import picocli.CommandLine.Spec;
             "Messages that a worker had come as ready ones. Dead letters of a queue go to a queue of their own, QUEUE.dead:",
             "\"queue move QUEUE.dead QUEUE\" lets them be delivered again.",
             "",
-            "Exit codes: 0 when all is stored; 1 when not, and stderr says which lines; 2 for a wrong command line."
+            "Exit codes: 0 when all is stored; 1 when not, and stderr says which lines; 2 for a wrong command line;",
+            "129, 130 or 143 after SIGHUP, SIGINT or SIGTERM."
         })
 public final class ImportCommand implements Callable<Integer> {
     private static final String DEAD = ".dead";

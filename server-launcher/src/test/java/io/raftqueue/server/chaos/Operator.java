@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** The steps of "Operating a cluster", done as it says, by somebody who trusts {@code /readyz} and looks at nothing else. */
+/** The procedures of the manual, done as it says, by somebody who trusts {@code /readyz} and looks at nothing else. */
 final class Operator {
     /** All members are ready again so long after a step: mostly within seconds, but some start slowly on a busy machine. */
     private static final Duration READY = Duration.ofSeconds(120);

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The page for people, which browsers get from {@code GET /}: files out of the jar, that anybody may read, because they
+ * The web UI, which browsers get from {@code GET /}: files out of the jar, that anybody may read, because they
  * have no figures. Those come from {@code GET /overview}, for which the page sends a token.
  */
 record WebUiRoutes(Overview overview) {

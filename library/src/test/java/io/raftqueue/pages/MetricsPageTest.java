@@ -1,11 +1,11 @@
-package io.raftqueue.http;
+package io.raftqueue.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.pages.Page;
+import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,12 @@ class MetricsPageTest {
     @Test
     void everyMetricIsDocumented() throws Exception {
         List<String> documented = Page.of("server-launcher/docs/monitoring.md")
-                .tables("### Queues", "### Node and cluster", "### Replication", "### Storage", "### HTTP, TLS and process")
+                .tables(
+                        "### Queues",
+                        "### Node and cluster",
+                        "### Replication",
+                        "### Storage",
+                        "### HTTP, TLS and process")
                 .stream()
                 .flatMap(row -> Page.code(row.get(0)).stream().map(name -> name + " " + row.get(1)))
                 .toList();
@@ -25,8 +30,9 @@ class MetricsPageTest {
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("orders", PayloadCodec.string()).send("a");
             await().until(() -> !node.queues().isEmpty());
-            // Rendered directly: a server reports the last argument's metric only during a migration to TLS.
-            String exposed = new Prometheus(node.status(), node.queues(), Map.of(200, 1L), Map.of("plain", 0L)).text();
+            // Rendered directly, because a server reports unprepared requests only during a migration to TLS.
+            String exposed =
+                    new PrometheusExporter(node.status(), node.queues(), Map.of(200, 1L), Map.of("plain", 0L)).text();
 
             assertThat(exposed.lines().filter(line -> line.startsWith(TYPE)).map(line -> line.substring(TYPE.length())))
                     .containsExactlyInAnyOrderElementsOf(documented);
