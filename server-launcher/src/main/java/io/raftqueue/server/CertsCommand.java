@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import io.raftqueue.internal.text.Name;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.CertificateFolder;
 import io.raftqueue.server.secrets.Host;
 import java.io.IOException;

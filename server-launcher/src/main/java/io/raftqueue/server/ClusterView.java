@@ -41,7 +41,7 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
         }
     }
 
-    /** @throws io.raftqueue.server.client.CommandFailure if no node answers */
+    /** @throws io.raftqueue.server.client.terminal.CommandFailure if no node answers */
     static ClusterView look(ClusterClient client, ExecutorService threads) throws InterruptedException {
         JsonNode members = client.get("/members").json().path("members");
         JsonNode stats = client.get("/stats").json();

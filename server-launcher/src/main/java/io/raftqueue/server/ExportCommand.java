@@ -2,8 +2,8 @@ package io.raftqueue.server;
 
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.http.MessageLines;
-import io.raftqueue.server.client.CommandFailure;
-import io.raftqueue.server.client.Given;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

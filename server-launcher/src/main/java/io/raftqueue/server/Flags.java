@@ -1,9 +1,9 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.CommandFailure;
-import io.raftqueue.server.client.Given;
 import io.raftqueue.server.client.Login;
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

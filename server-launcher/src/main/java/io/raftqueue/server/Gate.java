@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import io.raftqueue.internal.log.LogInspector;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.CommandFailure;
-import io.raftqueue.server.client.Output;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Output;
 import java.io.PrintWriter;
 import java.security.Security;
 import java.util.Collections;

@@ -4,7 +4,7 @@ import io.raftqueue.MembershipException;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;

@@ -1,18 +1,18 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.BackupCommand;
-import io.raftqueue.server.client.CompletionCommand;
 import io.raftqueue.server.client.ContextCommand;
-import io.raftqueue.server.client.ImportCommand;
-import io.raftqueue.server.client.MembersCommand;
 import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.PeekCommand;
-import io.raftqueue.server.client.QueueCommands;
-import io.raftqueue.server.client.ReceiveCommand;
 import io.raftqueue.server.client.Rehearsal;
-import io.raftqueue.server.client.SendCommand;
 import io.raftqueue.server.client.ServerOptions;
-import io.raftqueue.server.client.WorkCommand;
+import io.raftqueue.server.client.admin.BackupCommand;
+import io.raftqueue.server.client.admin.MembersCommand;
+import io.raftqueue.server.client.admin.QueueCommands;
+import io.raftqueue.server.client.messages.ImportCommand;
+import io.raftqueue.server.client.messages.PeekCommand;
+import io.raftqueue.server.client.messages.ReceiveCommand;
+import io.raftqueue.server.client.messages.SendCommand;
+import io.raftqueue.server.client.terminal.CompletionCommand;
+import io.raftqueue.server.client.work.WorkCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,7 +85,7 @@ final class OneCommand implements ServerOptions.Program {
         if (typed.length > 0 && !typed[0].startsWith("-") && !NEED_ALL.contains(typed[0])) {
             for (Class<?> each : ALL) {
                 if (each.getAnnotation(Command.class).name().equals(typed[0])) {
-                    if (each.getPackageName().equals(NodeClient.class.getPackageName())) {
+                    if (each.getPackageName().startsWith(NodeClient.class.getPackageName())) {
                         loadMeanwhile();
                     }
                     return Main.configured(new CommandLine(new OneCommand(environment)).addSubcommand(each));

@@ -1,9 +1,9 @@
 package io.raftqueue.server;
 
 import io.raftqueue.Tls;
-import io.raftqueue.server.client.CommandFailure;
-import io.raftqueue.server.client.Given;
 import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

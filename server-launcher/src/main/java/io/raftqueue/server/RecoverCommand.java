@@ -2,9 +2,9 @@ package io.raftqueue.server;
 
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.Tls;
-import io.raftqueue.server.client.CommandFailure;
-import io.raftqueue.server.client.Given;
-import io.raftqueue.server.client.Question;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.Question;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Objects;

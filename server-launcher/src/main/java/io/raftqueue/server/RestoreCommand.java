@@ -2,8 +2,8 @@ package io.raftqueue.server;
 
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.replica.BackupRestore;
-import io.raftqueue.server.client.CommandFailure;
-import io.raftqueue.server.client.Given;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

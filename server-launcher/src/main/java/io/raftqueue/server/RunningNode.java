@@ -11,7 +11,7 @@ import io.raftqueue.internal.access.AccessList;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.jmx.JmxPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;

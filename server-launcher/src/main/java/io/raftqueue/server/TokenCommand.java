@@ -2,7 +2,7 @@ package io.raftqueue.server;
 
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.pages.Page;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.simulation.FreePorts;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

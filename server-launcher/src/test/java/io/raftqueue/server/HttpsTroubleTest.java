@@ -11,7 +11,7 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
-import io.raftqueue.server.client.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.CertificateFolder;
 import io.raftqueue.server.secrets.Host;
 import java.io.PrintWriter;

@@ -3,8 +3,8 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.server.client.CommandFailure;
 import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;

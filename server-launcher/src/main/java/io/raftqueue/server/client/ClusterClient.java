@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.internal.httpclient.HttpAnswer;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -74,7 +75,7 @@ public final class ClusterClient {
     }
 
     /** The one behind it is asked first from now on. */
-    void passOver(HostPort server) {
+    public void passOver(HostPort server) {
         current.set(servers.indexOf(server) + 1);
     }
 
@@ -89,12 +90,12 @@ public final class ClusterClient {
     }
 
     /** The path of a queue. */
-    static String queue(String name) {
+    public static String queue(String name) {
         return "/queues/" + part("the name of the queue", name);
     }
 
     /** Without it the path would be another one, whose 404 a script takes for "there is no message". */
-    static String part(String what, String text) {
+    public static String part(String what, String text) {
         if (text.isEmpty()) {
             throw CommandFailure.usage(what + " is empty: write it, or set the variable that it comes from");
         }
@@ -157,13 +158,13 @@ public final class ClusterClient {
             return body(text.getBytes(StandardCharsets.UTF_8));
         }
 
-        Request body(byte[] bytes) {
+        public Request body(byte[] bytes) {
             body = bytes;
             return this;
         }
 
         /** Whether a try may have been done without an answer that says so. */
-        boolean isInDoubt() {
+        public boolean isInDoubt() {
             return inDoubt;
         }
 
@@ -174,24 +175,24 @@ public final class ClusterClient {
         }
 
         /** Makes it repeatable by a number: each try gets the answer of the first one that was applied. */
-        Request in(RequestNumbers session) {
+        public Request in(RequestNumbers session) {
             this.session = session;
             return repeatable();
         }
 
         /** If not, a numbered request ends at once with an answer that {@link #hasNoRoom}. */
-        Request waitsForRoom(boolean waits) {
+        public Request waitsForRoom(boolean waits) {
             waitsForRoom = waits;
             return this;
         }
 
         /** Whether it does not wait for room, there was none, and so no try has stored anything. */
-        boolean hasNoRoom(NodeClient.Answer answer) {
+        public boolean hasNoRoom(NodeClient.Answer answer) {
             return !waitsForRoom && answer.isFull();
         }
 
         /** Whether this is what it sends. */
-        boolean hasBody(byte[] bytes) {
+        public boolean hasBody(byte[] bytes) {
             return Arrays.equals(body, bytes);
         }
 
@@ -202,7 +203,7 @@ public final class ClusterClient {
         }
 
         /** For what is of no use later: the next server is asked after this time, if that is less than usual. */
-        Request within(Duration most) {
+        public Request within(Duration most) {
             time = most.compareTo(ANSWER) < 0 ? most : ANSWER;
             return this;
         }

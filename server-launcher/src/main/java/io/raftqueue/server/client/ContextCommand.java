@@ -1,5 +1,8 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.Output;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

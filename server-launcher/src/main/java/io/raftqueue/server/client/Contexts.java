@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.PrivateFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,8 @@
 package io.raftqueue.server.client;
 
 import io.raftqueue.internal.text.AsciiFile;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
 import io.raftqueue.server.secrets.Trust;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -75,12 +75,12 @@ public final class NodeClient {
     /** A response of a RaftQueue node, or of any other server at that address. */
     public record Answer(int status, String body, Optional<String> messageId) {
         /** Reads all of it, and closes it. */
-        static Answer of(HttpAnswer answer) throws IOException {
+        public static Answer of(HttpAnswer answer) throws IOException {
             try (answer) {
                 String body = new String(answer.readAllBytes(), StandardCharsets.UTF_8);
                 // A proxy may have ended in good order what broke off behind it, also with the length of what came.
                 if ((answer.status() == 200 || answer.status() == 201)
-                        && Payload.isJson(String.valueOf(answer.header("Content-Type")))
+                        && MediaTypes.isJson(String.valueOf(answer.header("Content-Type")))
                         && isCut(body)) {
                     throw new EOFException("its JSON is not whole");
                 }
@@ -107,7 +107,7 @@ public final class NodeClient {
         }
 
         /** Whether a node did it. Another server may answer everything with 200 and a page. */
-        boolean isSuccess() {
+        public boolean isSuccess() {
             return status < 300 && (body.isEmpty() || body.startsWith("{"));
         }
 
@@ -137,7 +137,7 @@ public final class NodeClient {
 
         /** The name of the error, such as {@code queue-full}; null if the answer is none of a RaftQueue node. */
         @Nullable
-        String problem() {
+        public String problem() {
             String type = json().path("type").asText("");
             return type.startsWith("urn:raftqueue:") ? type.substring(type.lastIndexOf(':') + 1) : null;
         }
@@ -174,7 +174,7 @@ public final class NodeClient {
     }
 
     /** Any request, with the token. Its answer has this time too, and is to be closed. */
-    HttpAnswer send(HostPort node, String method, String path, List<String> own, byte[] body, Duration time)
+    public HttpAnswer send(HostPort node, String method, String path, List<String> own, byte[] body, Duration time)
             throws IOException, InterruptedException {
         var headers = new ArrayList<>(own);
         if (token != null) {

@@ -1,29 +1,29 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** A command about one queue, which is named first. */
-abstract class OfQueue implements Callable<Integer> {
+public abstract class OfQueue implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "QUEUE", description = "Name of the queue.")
-    String queue = "";
+    public String queue = "";
 
-    static void checkMax(long max, int least) {
+    public static void checkMax(long max, int least) {
         if (max < least) {
             throw CommandFailure.usage("--max=" + max + " is no number of messages: write " + least + " or more");
         }
     }
 
     /** One that prints some of its messages. */
-    abstract static class Some extends OfQueue {
-        @Option(
+    public abstract static class Some extends OfQueue {
+        public @Option(
                 names = {"-n", "--max"},
                 paramLabel = "N",
-                description = "At most so many messages. Default: ${DEFAULT-VALUE}.")
-        int max;
+                description = "At most so many messages. Default: ${DEFAULT-VALUE}.") int max;
 
-        Some(int max) {
+        public Some(int max) {
             this.max = max;
         }
     }

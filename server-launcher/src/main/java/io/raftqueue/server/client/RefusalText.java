@@ -1,6 +1,7 @@
 package io.raftqueue.server.client;
 
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.terminal.CommandFailure;
 
 /** Says in one line why a node refused something, and what to do. */
 final class RefusalText {

@@ -5,7 +5,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /** Numbers requests that follow each other, so that the cluster applies each once, whoever repeats it. For one thread. */
-final class RequestNumbers {
+public final class RequestNumbers {
     /** The cluster forgets the sessions that rested longest, and could not say then what became of the next request. */
     private static final long LONGEST_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
 

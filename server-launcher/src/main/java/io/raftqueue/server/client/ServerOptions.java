@@ -2,6 +2,8 @@ package io.raftqueue.server.client;
 
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
+import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.Output;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,9 @@
 /**
- * The commands that speak to a running cluster. {@code ServerOptions} is how each of them is told where it is and who asks,
- * {@code ClusterClient} finds a node that answers, and {@code Output} prints tables for people and JSON lines for programs.
+ * What the commands that talk to a running cluster share. {@code ServerOptions} and the saved contexts say where the
+ * cluster is and how to authenticate, and {@code ClusterClient} fails over between its nodes.
+ *
+ * <p>Dependencies go one way: {@code work} and {@code admin} use {@code messages}, all three use this package, and all
+ * use {@code terminal}.
  */
 @NullMarked
 package io.raftqueue.server.client;

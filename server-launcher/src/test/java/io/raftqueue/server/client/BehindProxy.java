@@ -34,14 +34,14 @@ import org.junit.jupiter.api.Timeout;
 
 /** A node, and a proxy before it that works on the bytes of requests and answers. */
 @Timeout(60)
-abstract class BehindProxy {
+public abstract class BehindProxy {
     private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
 
     static RaftNode node;
     private static HttpAdapter http;
 
-    final String name = "q" + UUID.randomUUID();
-    final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());
+    protected final String name = "q" + UUID.randomUUID();
+    public final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());
 
     private record Planned(Predicate<String> request, Trouble trouble) {}
 
@@ -159,7 +159,7 @@ abstract class BehindProxy {
         }
     }
 
-    HostPort address() {
+    protected HostPort address() {
         return new HostPort("127.0.0.1", proxy.getLocalPort());
     }
 

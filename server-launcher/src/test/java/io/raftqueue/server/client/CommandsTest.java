@@ -10,6 +10,8 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.Main;
+import io.raftqueue.server.client.messages.BatchSender;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.server.client.terminal.CommandFailure;
 import org.junit.jupiter.api.Test;
 
 /** Which lines go into a batch. */

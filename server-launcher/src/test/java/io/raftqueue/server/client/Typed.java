@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /** What came of a command that was typed, in this JVM. */
-record Typed(int code, String out, String err) {
-    static Typed queue(Map<String, String> environment, String... arguments) {
+public record Typed(int code, String out, String err) {
+    public static Typed queue(Map<String, String> environment, String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         int code = Main.commandLine(environment)
@@ -18,7 +18,7 @@ record Typed(int code, String out, String err) {
         return new Typed(code, out.toString(), err.toString());
     }
 
-    List<String> lines() {
+    public List<String> lines() {
         return out.lines().toList();
     }
 }

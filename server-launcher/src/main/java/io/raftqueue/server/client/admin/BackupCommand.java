@@ -1,0 +1,182 @@
+package io.raftqueue.server.client.admin;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.log.BackupReader;
+import io.raftqueue.internal.log.DamagedBackupException;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.Output;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Writes a backup of a running cluster into a file. */
+@Command(
+        name = "backup",
+        customSynopsis =
+                "queue backup [FILE|DIR|-] [--keep=N] [--server=HOST:PORT,...] [--ca=FILE] [--token-file=FILE]",
+        description =
+                "Write everything that a running cluster has into one file, for \"queue restore\". The cluster goes on"
+                        + " meanwhile. The file gets its name when it is whole, was read again and is on the disk.",
+        footer = {
+            "",
+            "Exit codes: 0 when the backup is whole; 1 when there is none (the reason is printed);",
+            "2 for a wrong command line."
+        })
+public final class BackupCommand implements Callable<Integer> {
+    /** A node writes a snapshot first. */
+    private static final Duration FIRST = Duration.ofMinutes(5);
+
+    private static final int TRIES = 3;
+    private static final String GIVE_A_NODE = "give --server the HTTP address of a RaftQueue node";
+    private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
+            .withZone(ZoneOffset.UTC);
+    private static final String NAMES = "raftqueue-[0-9]{8}T[0-9]{6}Z\\.backup";
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "FILE|DIR|-",
+            description =
+                    "Where to write it. In a directory, its name has the time. - is stdout. Default: this directory.")
+    private String place = ".";
+
+    @Option(
+            names = "--keep",
+            paramLabel = "N",
+            description = "Afterwards, keep only the newest N backups in DIR whose names have the time.")
+    private @Nullable Integer keep;
+
+    @Mixin
+    private final ServerOptions options = new ServerOptions();
+
+    @Override
+    public @Nullable Integer call() throws InterruptedException, IOException {
+        boolean named = place.equals("-") || !Files.isDirectory(Path.of(Given.atHome(place)));
+        if (keep != null && (named || keep < 1)) {
+            throw CommandFailure.usage("--keep=" + keep
+                    + (named ? " needs a directory, for backups with the time in their names" : " is below 1"));
+        }
+        ClusterClient client = options.connect();
+        if (place.equals("-")) {
+            toStdout(client);
+            return 0;
+        }
+        Path given = Path.of(Given.atHome(place));
+        Path file = named ? given : given.resolve(NAME.format(Instant.now())).normalize();
+        if (!named) {
+            BackupFile.deleteCutOff(given, NAMES); // before the new one, which needs the room
+        }
+        print(file, toFile(client, file));
+        if (keep != null) {
+            deleteOlder(given, file, keep - 1);
+        }
+        return 0;
+    }
+
+    private static InputStream stream(ClusterClient client) throws InterruptedException {
+        return client.get("/backup").waiting(FIRST).stream();
+    }
+
+    private static BackupReader.Content toFile(ClusterClient client, Path file)
+            throws InterruptedException, IOException {
+        try (BackupFile backup = BackupFile.create(file)) {
+            fetch(client, backup);
+            return backup.publish();
+        } catch (DamagedBackupException e) {
+            throw CommandFailure.runtime("what was written is no whole backup (" + e.getMessage()
+                    + "), and was deleted: look after the disk of " + file + ", and run this again");
+        }
+    }
+
+    /** When a node ends in the middle, or a server is no node, the next one is asked. */
+    private static void fetch(ClusterClient client, BackupFile backup) throws InterruptedException {
+        for (int tries = 1; ; tries++) {
+            try (InputStream stream = stream(client)) {
+                backup.write(stream);
+                return;
+            } catch (IOException e) {
+                if (tries == TRIES) {
+                    throw e instanceof DamagedBackupException ? noBackup(client, e) : cutOff(client, e);
+                }
+                client.passOver(client.server());
+            }
+        }
+    }
+
+    private static CommandFailure noBackup(ClusterClient client, IOException e) {
+        return CommandFailure.runtime("what " + client.server() + " sent is no whole backup (" + e.getMessage()
+                + "), and nothing of it was kept: " + GIVE_A_NODE);
+    }
+
+    private static CommandFailure cutOff(ClusterClient client, IOException e) {
+        return CommandFailure.runtime("the backup was cut off by " + client.server() + " (" + CommandFailure.oneLine(e)
+                + "), and nothing of it was kept: run this again, and give --server all nodes, so that another one can be"
+                + " asked");
+    }
+
+    /** What was written cannot be taken back, so a backup that is not whole is a failure at once. */
+    private static void toStdout(ClusterClient client) throws InterruptedException {
+        try (InputStream stream = stream(client);
+                OutputStream out = new FileOutputStream(FileDescriptor.out)) {
+            BackupFile.copy(stream, out::write);
+        } catch (IOException e) {
+            String cure = e instanceof DamagedBackupException ? GIVE_A_NODE : "run this again";
+            throw CommandFailure.runtime("what stdout got from " + client.server() + " is no whole backup ("
+                    + CommandFailure.oneLine(e) + "): delete it, and " + cure);
+        }
+    }
+
+    private void print(Path file, BackupReader.Content content) {
+        Output out = options.output();
+        Instant made = Instant.ofEpochMilli(content.origin().millis()).truncatedTo(ChronoUnit.SECONDS);
+        if (out.isJson()) {
+            out.json(JsonNodeFactory.instance
+                    .objectNode()
+                    .put("file", file.toString())
+                    .put("made", made.toString())
+                    .put("messages", content.messages())
+                    .put("bytes", content.bytes()));
+        } else {
+            out.line(String.format(
+                    Locale.ROOT, "%s has %,d messages, %,d bytes", file, content.messages(), content.bytes()));
+        }
+    }
+
+    /** The backup that was just made stays, whatever the time is in the names of the others. */
+    private static void deleteOlder(Path directory, Path made, int keep) {
+        try (Stream<Path> files = Files.list(directory)) {
+            List<Path> newestFirst = files.filter(
+                            file -> String.valueOf(file.getFileName()).matches(NAMES))
+                    .filter(file -> !file.normalize().equals(made))
+                    .sorted(Comparator.reverseOrder())
+                    .toList();
+            for (Path old : newestFirst.subList(Math.min(keep, newestFirst.size()), newestFirst.size())) {
+                Files.delete(old);
+            }
+        } catch (IOException e) {
+            throw CommandFailure.runtime("the backup is whole, but older ones in " + directory
+                    + " could not be deleted (" + CommandFailure.oneLine(e) + "): delete them yourself");
+        }
+    }
+}

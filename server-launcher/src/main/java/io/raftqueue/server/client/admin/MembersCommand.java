@@ -1,0 +1,161 @@
+package io.raftqueue.server.client.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.Output;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Shows and changes who is in the cluster, and who leads it. */
+@Command(
+        name = "members",
+        customSynopsis = {
+            "queue members",
+            "       queue members add ID HOST:PORT",
+            "       queue members remove ID [--force]",
+            "       queue members lead ID"
+        },
+        description = "Show the members of a cluster, or change them. All of it can be repeated.",
+        footer = {
+            "",
+            "Exit codes: 0 when it is done; 1 when it is not (the reason is printed); 2 for a wrong command line;",
+            "3 when there is no such member."
+        })
+public final class MembersCommand implements Callable<Integer> {
+    private static final String MEMBERS = "/members";
+    private static final int CONFLICT = 409;
+
+    @Mixin
+    private final ServerOptions options = new ServerOptions();
+
+    @Override
+    public @Nullable Integer call() throws InterruptedException {
+        List<JsonNode> members = members(options.connect().get(MEMBERS).json());
+        Output out = options.output();
+        members.forEach(out::json);
+        out.table(
+                List.of("ID", "ROLE", "RAFT", "HTTP", "LAG", "LAST CONTACT"),
+                members.stream().map(MembersCommand::row).toList());
+        return 0;
+    }
+
+    private static List<JsonNode> members(JsonNode answer) {
+        var members = new ArrayList<JsonNode>();
+        answer.path("members").forEach(members::add);
+        members.sort(Comparator.comparing(member -> member.path("id").asText()));
+        return members;
+    }
+
+    private static List<String> row(JsonNode member) {
+        return List.of(
+                member.path("id").asText(),
+                member.path("role").asText(),
+                Output.orDash(member.path("raftAddress").asText("")),
+                Output.orDash(member.path("httpAddress").asText("")),
+                Output.orDash(member.path("lag").asText("")),
+                Output.orDash(member.path("lastContact").asText("")));
+    }
+
+    private static String path(String id) {
+        return MEMBERS + "/" + ClusterClient.part("the id of the member", id);
+    }
+
+    @Command(
+            customSynopsis = "queue members add ID HOST:PORT",
+            description =
+                    "Add a node that runs and waits for it, as \"queue -id=ID\" does. It gets all messages, then a vote.")
+    int add(
+            @Parameters(paramLabel = "ID", description = "Its -id.") String id,
+            @Parameters(paramLabel = "HOST:PORT", description = "Its Raft address (-raddr).") String address,
+            @Mixin ServerOptions given)
+            throws InterruptedException {
+        HostPort raft = Given.address("HOST:PORT", address, HostPort.Use.TO_REACH);
+        ClusterClient.Request join = given.connect().post("/join").repeatable();
+        NodeClient.Answer answer = join.body(JsonNodeFactory.instance
+                        .objectNode()
+                        .put("id", id)
+                        .put("address", raft.toString())
+                        .toString())
+                .answer();
+        if (!answer.isSuccess()) {
+            throw join.refused(answer);
+        }
+        given.output()
+                .line(id
+                        + (answer.status() == 202
+                                ? " gets the messages now, and then its vote: \"queue members\" shows its lag"
+                                : " is a member with a vote"));
+        return 0;
+    }
+
+    @Command(
+            customSynopsis = "queue members remove ID [--force]",
+            description =
+                    "Remove a node that will not come back, or before it is switched off. The leader can be removed, too.")
+    int remove(
+            @Parameters(paramLabel = "ID", description = "A member.") String id,
+            @Option(names = "--force", description = "Also if the cluster then has no majority that is up.")
+                    boolean force,
+            @Mixin ServerOptions given)
+            throws InterruptedException {
+        var unused = given.connect()
+                .delete(path(id) + (force ? "?force=true" : ""))
+                .repeatable()
+                .json();
+        given.output().line(id + " is no member any more");
+        return 0;
+    }
+
+    @Command(
+            customSynopsis = "queue members lead ID",
+            description = "Hand leadership over to this member, as before maintenance of the leader.")
+    int lead(@Parameters(paramLabel = "ID", description = "The next leader.") String id, @Mixin ServerOptions given)
+            throws InterruptedException {
+        ClusterClient client = given.connect();
+        String path = path(id) + "/lead";
+        for (String before = ""; ; ) {
+            JsonNode members = client.get(MEMBERS).json();
+            String leader = members.path("leader").asText("");
+            ClusterClient.Request request = client.post(path).repeatable();
+            JsonNode now = members(members).stream()
+                    .filter(member -> member.path("id").asText().equals(leader))
+                    .findFirst()
+                    .orElse(null);
+            NodeClient.Answer done = now == null || now.path("self").asBoolean()
+                    ? request.answer()
+                    : ofLeader(client, leader, now.path("httpAddress").asText(""), path);
+            if (done.isSuccess()) {
+                given.output().line(id + " leads");
+                return 0;
+            } else if (done.status() != CONFLICT || leader.equals(before)) {
+                throw request.refused(done);
+            }
+            before = leader; // another one may have been elected meanwhile
+        }
+    }
+
+    /** Only the leader can hand over. */
+    private static NodeClient.Answer ofLeader(ClusterClient client, String leader, String http, String path)
+            throws InterruptedException {
+        try {
+            return client.node().post(HostPort.parse(http, HostPort.Use.TO_REACH), path, "");
+        } catch (IOException | IllegalArgumentException e) {
+            throw CommandFailure.runtime("only the leader can hand over, and " + leader + " is not reached at "
+                    + Output.orDash(http) + " from here: give --server its HTTP address, or run this on its machine");
+        }
+    }
+}

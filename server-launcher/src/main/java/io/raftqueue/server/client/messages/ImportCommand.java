@@ -1,0 +1,343 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.raftqueue.internal.text.Name;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Output;
+import io.raftqueue.server.client.terminal.Progress;
+import io.raftqueue.server.client.terminal.Signals;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Sends what {@code queue export} printed, or any lines of JSON, to a running cluster. */
+@Command(
+        name = "import",
+        sortOptions = false,
+        customSynopsis = "queue import [--to=QUEUE] [OPTIONS] < lines.json",
+        description =
+                "Send the messages that \"queue export\" printed to their queues, in order; or each line of JSON as a"
+                        + " message to the queue of --to. An import that was interrupted can be repeated with the very same input,"
+                        + " from half a minute after its end until 10 minutes after its start: what is stored is not stored"
+                        + " again.",
+        footer = {
+            "",
+            "Messages that a worker had come as ready ones. Dead letters of a queue go to a queue of their own, QUEUE.dead:",
+            "\"queue move QUEUE.dead QUEUE\" lets them be delivered again.",
+            "",
+            "Exit codes: 0 when all is stored; 1 when not, and stderr says which lines; 2 for a wrong command line;",
+            "129, 130 or 143 after SIGHUP, SIGINT or SIGTERM."
+        })
+public final class ImportCommand implements Callable<Integer> {
+    private static final String DEAD = ".dead";
+    private static final int MOST_TOLD = 20;
+    /** Fewer messages do not ask whether they are known: each has a key of its own. */
+    private static final int ENOUGH = 32;
+    /** Longer than keys are known, which may be too many. */
+    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(11);
+    /** For room, before a batch goes in halves. Those take a key for each message: so at most 500 a second. */
+    private static final Duration BEFORE_HALVES = Duration.ofSeconds(2);
+
+    @Option(names = "--to", paramLabel = "QUEUE", description = "Send all to this queue. Needed for plain JSON.")
+    private @Nullable String to;
+
+    @Option(
+            names = "--again",
+            description = "Store the messages also if the same input was just imported. They lose their keys.")
+    private boolean again;
+
+    @Mixin
+    private final ServerOptions server = new ServerOptions();
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    private final Map<String, Batch> batches = new LinkedHashMap<>();
+    private final Progress progress = new Progress("messages");
+    /** The thread of a signal reads it. */
+    private final AtomicLong stored = new AtomicLong();
+
+    private long held;
+    private long known;
+    private long dead;
+    private long refused;
+
+    private record Line(long number, boolean dead) {}
+
+    /** What goes to one queue next: all with keys of their own, or none. */
+    private static final class Batch {
+        final BatchSender sender;
+        final List<byte[]> messages = new ArrayList<>();
+        final List<Line> lines = new ArrayList<>();
+        /** Of all its keyed messages until now. */
+        final Set<String> keys = new HashSet<>();
+
+        final MessageDigest digest;
+        boolean keyed;
+        long bytes;
+        long lastId;
+
+        Batch(BatchSender sender, MessageDigest digest) {
+            this.sender = sender;
+            this.digest = digest;
+        }
+    }
+
+    @Override
+    public @Nullable Integer call() throws InterruptedException, IOException {
+        ClusterClient client = server.connect().patient(Duration.ofSeconds(30));
+        Signals.hear(signal -> {
+            complain("stopped, and up to 1,000 messages that were under way may be stored or not; " + howFar());
+            Runtime.getRuntime().halt(Signals.exitCode(signal));
+        });
+        read(System.in, client);
+        progress.end();
+        Output out = server.output();
+        if (out.isJson()) {
+            out.done("{\"stored\":" + stored + ",\"known\":" + known + ",\"dead\":" + dead + ",\"refused\":" + refused
+                    + "}");
+        } else {
+            out.done(stored + " messages stored" + (known == 0 ? "" : ", " + known + " were there already")
+                    + (dead == 0 ? "" : ", " + dead + " dead letters among them are in QUEUE" + DEAD)
+                    + (refused == 0 ? "" : ", " + refused + " lines were not imported"));
+        }
+        return refused == 0 ? 0 : CommandFailure.RUNTIME;
+    }
+
+    private void read(InputStream in, ClusterClient client) throws IOException, InterruptedException {
+        var lines = new Lines(in);
+        for (byte[] line = lines.next(); line != null; line = lines.next()) {
+            if (new String(line, StandardCharsets.ISO_8859_1).isBlank()) {
+                continue;
+            }
+            try {
+                add(ImportedLine.parse(Payload.withoutMark(line)), lines.number(), client); // of joined files
+            } catch (JsonProcessingException e) {
+                refuse(lines.number(), "it is no JSON: " + e.getOriginalMessage());
+            }
+        }
+        for (Batch batch : batches.values()) {
+            send(batch);
+        }
+    }
+
+    private void add(ImportedLine given, long number, ClusterClient client) throws IOException, InterruptedException {
+        String queue = to != null ? to : given.queue();
+        if (queue == null || (to == null && queue.isEmpty())) {
+            String why = "names no queue: say where it goes by --to=QUEUE";
+            if (batches.isEmpty()) { // a script takes this exit code for a command that did nothing
+                throw CommandFailure.usage("line " + number + " " + why);
+            }
+            refuse(number, "it " + why);
+            return;
+        }
+        boolean wasDead = given.state().equals("dead");
+        String target = wasDead ? queue + DEAD : queue;
+        if (!target.equals(to) && !Name.isValid(target)) { // the lines of other queues can go on
+            refuse(number, "no queue can have the name " + Payload.quoted(target));
+            return;
+        }
+        Batch batch = batches.computeIfAbsent(target, name -> new Batch(new BatchSender(client, name), sha256()));
+        // The same key after its window is that of another message. Both would be one if they came again with it now.
+        // And with --again, the queue would leave out a message whose key it knows.
+        ImportedLine line = given.key() == null || (!again && batch.keys.add(given.key())) ? given : given.withoutKey();
+        if (batch.keyed != (line.key() != null)) {
+            send(batch);
+            batch.keyed = line.key() != null;
+        }
+        batch.messages.add(line.message());
+        batch.lines.add(new Line(number, wasDead));
+        batch.bytes += line.same().length;
+        batch.digest.update(line.same());
+        held += line.same().length;
+        if (batch.messages.size() == BatchSender.MESSAGES || batch.bytes >= BatchSender.BYTES) {
+            send(batch);
+        } else if (held >= 4L * BatchSender.BYTES) { // of many queues
+            for (Batch each : batches.values()) {
+                send(each);
+            }
+        }
+    }
+
+    private void send(Batch batch) throws InterruptedException {
+        if (batch.messages.isEmpty()) {
+            return;
+        }
+        if (batch.keyed || again) {
+            store(batch, 0, batch.messages.size());
+        } else {
+            storeOnce(batch);
+        }
+        held -= batch.bytes;
+        batch.messages.clear();
+        batch.lines.clear();
+        batch.bytes = 0;
+    }
+
+    /**
+     * Leaves out what an earlier run has stored. A key for each message would fill the table of the whole cluster, so a large
+     * batch has one key, on its first message. Only in parts, which may be others in the next run, does each have its own.
+     */
+    private void storeOnce(Batch batch) throws InterruptedException {
+        byte[] digest = batch.digest.digest();
+        batch.digest.update(digest); // so that two equal batches of one input differ
+        String key = "import-" + HexFormat.of().formatHex(digest, 0, 12);
+        int size = batch.messages.size();
+        // An earlier run that stored parts may have had its first lines refused.
+        boolean asWhole = size >= ENOUGH && !knowsAny(batch, key, key + "-0", key + "-1", key + "-" + (size - 1));
+        if (asWhole) {
+            var marked = new ArrayList<>(batch.messages);
+            marked.set(0, BatchSender.withKey(marked.get(0), key));
+            if (storeWhole(batch, 0, marked, BEFORE_HALVES)) {
+                return;
+            }
+        } else if (size >= ENOUGH && knowsAny(batch, key)) {
+            batch.lines.forEach(line -> count(line, false));
+            return;
+        }
+        for (int i = 0; i < size; i++) {
+            batch.messages.set(i, BatchSender.withKey(batch.messages.get(i), key + "-" + i));
+        }
+        if (asWhole) {
+            storeHalves(batch, 0, size);
+        } else {
+            store(batch, 0, size);
+        }
+    }
+
+    private boolean knowsAny(Batch batch, String... keys) throws InterruptedException {
+        try {
+            return patiently(() -> batch.sender.knowsAny(keys));
+        } catch (CommandFailure e) {
+            throw stopped(CommandFailure.oneLine(e));
+        }
+    }
+
+    /** In halves, if the queue has no room for all of them, or one is refused. */
+    private void store(Batch batch, int from, int end) throws InterruptedException {
+        if (!storeWhole(batch, from, batch.messages.subList(from, end), Duration.ZERO)) {
+            storeHalves(batch, from, end);
+        }
+    }
+
+    private void storeHalves(Batch batch, int from, int end) throws InterruptedException {
+        store(batch, from, (from + end) / 2);
+        store(batch, (from + end) / 2, end);
+    }
+
+    /** Returns false if they are several, and none is stored. */
+    private boolean storeWhole(Batch batch, int from, List<byte[]> messages, Duration forRoom)
+            throws InterruptedException {
+        List<Line> lines = batch.lines.subList(from, from + messages.size());
+        List<String> ids;
+        try {
+            ids = patiently(() -> batch.sender.send(messages, forRoom));
+        } catch (CommandFailure e) {
+            String why = CommandFailure.oneLine(e);
+            long first = lines.get(0).number();
+            if (!e.isOfContent()) {
+                long last = lines.get(lines.size() - 1).number();
+                String doubt = lines.size() + " messages of lines " + first + " to " + last + " may be stored or not: ";
+                throw stopped(e.isInDoubt() ? doubt + why : why);
+            }
+            if (lines.size() == 1) {
+                refuse(first, why);
+            }
+            return lines.size() == 1;
+        }
+        for (int i = 0; i < ids.size(); i++) {
+            long id = Long.parseLong(ids.get(i));
+            count(lines.get(i), !batch.keyed || id > batch.lastId); // else its key is that of an earlier message
+            batch.lastId = batch.keyed ? Math.max(batch.lastId, id) : batch.lastId;
+        }
+        return !ids.isEmpty();
+    }
+
+    private interface Attempt<T> {
+        T make() throws InterruptedException;
+    }
+
+    /** Waits while the cluster has no room for keys, messages or requests. */
+    private <T> T patiently(Attempt<T> attempt) throws InterruptedException {
+        long began = System.nanoTime();
+        for (boolean told = false; ; told = true) {
+            try {
+                return attempt.make();
+            } catch (CommandFailure e) {
+                if (!e.isTemporary() || System.nanoTime() - began >= PATIENCE_NANOS) {
+                    throw e;
+                }
+                if (!told) {
+                    complain("waiting: " + CommandFailure.oneLine(e));
+                }
+                TimeUnit.SECONDS.sleep(1);
+            }
+        }
+    }
+
+    private void count(Line line, boolean isNew) {
+        known += isNew ? 0 : 1;
+        dead += line.dead() ? 1 : 0;
+        progress.at(stored.addAndGet(isNew ? 1 : 0) + known);
+    }
+
+    private CommandFailure stopped(String why) {
+        progress.end();
+        return CommandFailure.runtime(why + "; " + howFar());
+    }
+
+    private String howFar() {
+        return stored + " messages are known to be stored: "
+                + (again
+                        ? "a repeated import stores them again"
+                        : "an import of the same input leaves them out within 10 minutes of the start of this one, or"
+                                + " within the deduplicationWindow of their queue");
+    }
+
+    private static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has it", e);
+        }
+    }
+
+    private void refuse(long line, String why) {
+        refused++;
+        if (refused <= MOST_TOLD) {
+            complain("line " + line + " was not imported: " + why);
+        } else if (refused == MOST_TOLD + 1) {
+            complain("more lines were not imported, which are only counted from here on");
+        }
+    }
+
+    private void complain(String text) {
+        progress.end();
+        PrintWriter err = Objects.requireNonNull(spec).commandLine().getErr();
+        err.println(text);
+        err.flush();
+    }
+}

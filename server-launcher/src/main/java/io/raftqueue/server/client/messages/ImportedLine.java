@@ -1,0 +1,144 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.raftqueue.internal.text.TimeText;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A line for {@code queue import}: a message as {@code queue export} writes it, or any other JSON, which is a payload as a
+ * whole.
+ *
+ * @param queue where it was; null for a plain one
+ * @param state of the message; empty for a plain one
+ * @param message as an element of {@code {"messages":[…]}}
+ * @param same what is the same each time that it is exported
+ * @param key of the message, as JSON; null for none
+ */
+@SuppressWarnings("ArrayRecordComponent")
+record ImportedLine(
+        @Nullable String queue,
+        String state,
+        byte[] message,
+        byte[] same,
+        @Nullable String key) {
+    /** It would take zeros for UTF-16 or UTF-32, which a node refuses, and in which it counts no bytes. */
+    private static final JsonFactory JSON =
+            JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
+
+    /** The fields that a node takes. What remains of delay and time to live changes from one export to the next. */
+    private static final List<String> SAME =
+            List.of("payload", "payloadBase64", "contentType", "key", "group", "headers");
+
+    /** @throws IOException if it is no JSON */
+    static ImportedLine parse(byte[] line) throws IOException {
+        Map<String, byte[]> fields = fields(line);
+        String queue = text(fields.get("queue"));
+        String state = text(fields.get("state"));
+        boolean payload = fields.containsKey("payload") || fields.containsKey("payloadBase64");
+        if (queue == null || state == null || !payload || !fields.containsKey("id")) {
+            byte[] message = object(Map.of("payload", line));
+            return new ImportedLine(null, "", message, message, null);
+        }
+        var sent = new LinkedHashMap<String, byte[]>();
+        SAME.forEach(name -> {
+            byte[] value = fields.get(name);
+            if (value != null) {
+                sent.put(name, value);
+            }
+        });
+        var same = new LinkedHashMap<>(sent);
+        same.put("id", fields.get("id"));
+        same.put("sentAt", fields.getOrDefault("sentAt", new byte[0]));
+        times(fields, sent);
+        byte[] key = sent.get("key");
+        String json = key == null ? null : new String(key, StandardCharsets.UTF_8);
+        return new ImportedLine(queue, state, object(sent), object(same), json);
+    }
+
+    ImportedLine withoutKey() throws IOException {
+        Map<String, byte[]> bare = fields(message);
+        bare.remove("key");
+        return new ImportedLine(queue, state, object(bare), same, null);
+    }
+
+    /** Nodes refuse a delay in a group, where it is the pause after a failure, and one that outlasts the message. */
+    private static void times(Map<String, byte[]> fields, Map<String, byte[]> sent) throws IOException {
+        Duration delay = time(fields.get("delay"));
+        Duration life = time(fields.get("ttl"));
+        if (life != null) {
+            sent.put("ttl", quoted(life.isZero() ? Duration.ofMillis(1) : life));
+        }
+        if (delay != null
+                && !delay.isZero()
+                && !fields.containsKey("group")
+                && (life == null || life.compareTo(delay) > 0)) {
+            sent.put("delay", quoted(delay));
+        }
+    }
+
+    private static byte[] quoted(Duration time) {
+        return ("\"" + time.toMillis() + "ms\"").getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private static @Nullable Duration time(byte @Nullable [] json) throws IOException {
+        String text = text(json);
+        return text == null ? null : TimeText.parse(text);
+    }
+
+    private static @Nullable String text(byte @Nullable [] json) throws IOException {
+        if (json == null || json.length == 0 || json[0] != '"') {
+            return null;
+        }
+        try (JsonParser parser = JSON.createParser(json)) {
+            parser.nextToken();
+            return parser.getText();
+        }
+    }
+
+    private static byte[] object(Map<String, byte[]> fields) {
+        var out = new ByteArrayOutputStream();
+        fields.forEach((name, value) -> {
+            out.write(out.size() == 0 ? '{' : ',');
+            out.writeBytes(('"' + name + "\":").getBytes(StandardCharsets.US_ASCII));
+            out.writeBytes(value);
+        });
+        out.write('}');
+        return out.toByteArray();
+    }
+
+    /** The fields of an object, byte for byte; empty for any other JSON. */
+    private static Map<String, byte[]> fields(byte[] line) throws IOException {
+        var fields = new LinkedHashMap<String, byte[]>();
+        try (JsonParser parser = JSON.createParser(line)) {
+            JsonToken first = parser.nextToken();
+            if (first != JsonToken.START_OBJECT) {
+                parser.skipChildren();
+                parser.finishToken();
+            }
+            while (first == JsonToken.START_OBJECT && parser.nextToken() == JsonToken.FIELD_NAME) {
+                String name = parser.currentName();
+                parser.nextToken();
+                int from = (int) parser.currentTokenLocation().getByteOffset();
+                parser.skipChildren();
+                parser.finishToken();
+                int end = (int) parser.currentLocation().getByteOffset();
+                fields.put(name, Arrays.copyOfRange(line, from, end));
+            }
+            if (parser.nextToken() != null) {
+                throw new JsonParseException(parser, "there is more behind it");
+            }
+        }
+        return fields;
+    }
+}

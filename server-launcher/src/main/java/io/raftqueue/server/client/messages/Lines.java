@@ -1,0 +1,62 @@
+package io.raftqueue.server.client.messages;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Reads lines as bytes, and tells whether the next one is there already. */
+final class Lines {
+    private final InputStream in;
+    private final byte[] buffer = new byte[64 << 10];
+    private int at;
+    private int end;
+    private long number;
+
+    Lines(InputStream in) {
+        this.in = in;
+    }
+
+    /** Of the line that was read last, from 1 on. */
+    long number() {
+        return number;
+    }
+
+    /** Whether something can be read without a wait. */
+    boolean hasMore() throws IOException {
+        return at < end || in.available() > 0;
+    }
+
+    /** The next line without its end; null if there is none. */
+    byte @Nullable [] next() throws IOException {
+        var line = new ByteArrayOutputStream();
+        boolean any = false;
+        while (true) {
+            if (at == end) {
+                at = 0;
+                end = in.read(buffer);
+                if (end < 0) {
+                    end = 0;
+                    return any ? counted(line.toByteArray()) : null;
+                }
+            }
+            any = true;
+            int from = at;
+            while (at < end && buffer[at] != '\n') {
+                at++;
+            }
+            line.write(buffer, from, at - from);
+            if (at < end) {
+                at++;
+                return counted(line.toByteArray());
+            }
+        }
+    }
+
+    private byte[] counted(byte[] line) {
+        number++;
+        byte[] bare = number == 1 ? Payload.withoutMark(line) : line;
+        return bare.length > 0 && bare[bare.length - 1] == '\r' ? Arrays.copyOf(bare, bare.length - 1) : bare;
+    }
+}

@@ -1,0 +1,99 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.raftqueue.server.client.MediaTypes;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What is sent, as one element of {@code {"messages":[…]}}. */
+public final class Payload {
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private Payload() {}
+
+    public static String quoted(String text) {
+        return '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+    }
+
+    /**
+     * A message with these bytes, which are taken as a node takes a body: without a type as JSON if they are, else as text
+     * if they are UTF-8.
+     *
+     * @param fields already JSON, such as {@code "key"} and {@code "A-1"} in quotes
+     */
+    static byte[] message(byte[] body, @Nullable String contentType, Map<String, String> fields) {
+        var out = new ByteArrayOutputStream(body.length + 100);
+        byte[] bare = withoutMark(body);
+        boolean json = (contentType == null || MediaTypes.isJson(contentType)) && isJson(bare);
+        if (json) {
+            out.writeBytes(ascii("{\"payload\":"));
+            out.writeBytes(bare);
+        } else {
+            out.writeBytes(ascii("{\"payloadBase64\":\""));
+            out.writeBytes(Base64.getEncoder().encode(body));
+            out.write('"');
+        }
+        if (contentType != null || !json) {
+            String type = contentType != null
+                    ? contentType
+                    : isUtf8(body) ? "text/plain; charset=utf-8" : "application/octet-stream";
+            out.writeBytes((",\"contentType\":" + quoted(type)).getBytes(StandardCharsets.UTF_8));
+        }
+        fields.forEach(
+                (name, value) -> out.writeBytes((",\"" + name + "\":" + value).getBytes(StandardCharsets.UTF_8)));
+        out.write('}');
+        return out.toByteArray();
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    private static boolean isUtf8(byte[] bytes) {
+        return text(bytes) != null;
+    }
+
+    /** Null if it is not UTF-8. */
+    private static @Nullable String text(byte[] bytes) {
+        try {
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
+        } catch (CharacterCodingException e) {
+            return null;
+        }
+    }
+
+    private static boolean isJson(byte[] bytes) {
+        String text = text(bytes); // from bytes, the parser would read UTF-16 as well, which a node refuses
+        if (text == null) {
+            return false;
+        }
+        try (JsonParser parser = JSON.createParser(text)) {
+            if (parser.nextToken() == null) {
+                return false;
+            }
+            parser.skipChildren();
+            parser.finishToken();
+            return parser.nextToken() == null;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Without the mark that some editors write before the text. */
+    static byte[] withoutMark(byte[] text) {
+        boolean marked = text.length >= 3 && text[0] == (byte) 0xEF && text[1] == (byte) 0xBB && text[2] == (byte) 0xBF;
+        return marked ? Arrays.copyOfRange(text, 3, text.length) : text;
+    }
+}

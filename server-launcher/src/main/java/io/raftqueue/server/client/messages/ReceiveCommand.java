@@ -1,0 +1,107 @@
+package io.raftqueue.server.client.messages;
+
+import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.server.client.OfQueue;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.Output;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Prints messages, and then removes them: a message that nobody could read stays. */
+@Command(
+        name = "receive",
+        sortOptions = false,
+        customSynopsis = "queue receive QUEUE [--max=N] [--wait=TIME] [OPTIONS]",
+        description =
+                "Print messages and remove them. Each is removed when it was written, so a pipe that closes loses none."
+                        + " To work on messages, use \"queue work\".",
+        footer = {
+            "",
+            "Exit codes: 0 when something came; 3 when nothing did; 1 when it fails; 2 for a wrong command line."
+        })
+public final class ReceiveCommand extends OfQueue.Some {
+    private static final int AT_ONCE = 100;
+
+    @Option(names = "--wait", paramLabel = "TIME", description = "How long to wait for one, up to 10m. Default: 0.")
+    private String wait = "0";
+
+    @Option(names = "--body", description = "Print only the body of each message, and a line end.")
+    private boolean bodyOnly;
+
+    @Mixin
+    private final ServerOptions server = new ServerOptions();
+
+    ReceiveCommand() {
+        super(1);
+    }
+
+    @Override
+    public @Nullable Integer call() throws InterruptedException {
+        Duration patience = Given.time("--wait", wait, Duration.ZERO, TimeLimits.LONGEST_WAIT);
+        checkMax(max, 1);
+        var leases = new HeldLeases(server.connect(), queue, HeldLeases.USUAL, Duration.ofSeconds(30));
+        leases.endOnSignal();
+        Output out = server.output();
+        // Who reads a pipe may go after any message, and then the next one has to stay.
+        int step = Output.isFollowed() ? 1 : AT_ONCE;
+        int received = 0;
+        while (received < max) {
+            List<Received> some =
+                    leases.lease(Math.min(step, max - received), received == 0 ? patience : Duration.ZERO);
+            if (some.isEmpty()) {
+                break;
+            }
+            print(leases, out, some, received == 0);
+            received += some.size();
+        }
+        return leases.ending() != 0 ? leases.ending() : received == 0 ? CommandFailure.NOTHING : 0;
+    }
+
+    /** Removes those that were printed, also if a disk is full before the last one. */
+    private void print(HeldLeases leases, Output out, List<Received> some, boolean first) throws InterruptedException {
+        List<String> table = bodyOnly || out.isJson() ? List.of() : table(some, first);
+        int printed = 0;
+        try {
+            for (Received each : some) {
+                if (bodyOnly) {
+                    out.bytes(each.bytes());
+                } else {
+                    out.line(table.isEmpty() ? each.line() : table.get(printed));
+                }
+                printed++;
+            }
+        } finally {
+            leases.giveBack(some.subList(printed, some.size()));
+            if (printed > 0) {
+                remove(leases, some.subList(0, printed));
+            }
+        }
+    }
+
+    private static void remove(HeldLeases leases, List<Received> printed) throws InterruptedException {
+        try {
+            leases.ackAll(printed);
+        } catch (CommandFailure e) {
+            throw CommandFailure.runtime("what was printed last may be delivered again: " + CommandFailure.oneLine(e));
+        }
+    }
+
+    /** One string for each, the first with the head of the table. */
+    private static List<String> table(List<Received> some, boolean first) {
+        var rows = new ArrayList<List<String>>();
+        rows.add(List.of("ID", "AGE", "BODY"));
+        some.forEach(each -> rows.add(List.of(each.id(), each.ago("sentAt"), each.shown(true))));
+        List<String> lines = Output.table(rows);
+        if (first) {
+            lines.set(1, lines.get(0) + System.lineSeparator() + lines.get(1));
+        }
+        return lines.subList(1, lines.size());
+    }
+}

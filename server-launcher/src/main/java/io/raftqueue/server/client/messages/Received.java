@@ -1,0 +1,160 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.server.client.MediaTypes;
+import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Output;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message as a node shows it. Its payload stays as it came, character by character: a parser would round its numbers.
+ *
+ * @param fields all but the payload
+ * @param payload JSON; null if {@code payloadBase64} has all of it
+ * @param whole the JSON of the message
+ */
+public record Received(JsonNode fields, @Nullable String payload, String whole) {
+    private static final ObjectMapper MAPPER = new ObjectMapper();
+    private static final JsonFactory JSON = MAPPER.getFactory();
+    private static final int LONGEST_SHOWN = 120;
+
+    /** The messages of an answer; none if it has no body. */
+    static List<Received> of(NodeClient.Answer answer) {
+        var all = new ArrayList<Received>();
+        String body = answer.body();
+        try (JsonParser parser = JSON.createParser(body)) {
+            while (parser.nextToken() != null) {
+                if (parser.currentToken() == JsonToken.START_OBJECT
+                        && parser.getParsingContext().getParent().inArray()) {
+                    all.add(one(body, parser));
+                }
+            }
+            return all;
+        } catch (IOException e) {
+            throw CommandFailure.runtime("an answer has no messages that can be read (" + CommandFailure.oneLine(e)
+                    + "): use the same release here as on the nodes");
+        }
+    }
+
+    private static int begin(JsonParser parser) {
+        return (int) parser.currentTokenLocation().getCharOffset();
+    }
+
+    private static int end(JsonParser parser) throws IOException {
+        parser.finishToken();
+        return (int) parser.currentLocation().getCharOffset();
+    }
+
+    private static Received one(String body, JsonParser parser) throws IOException {
+        int from = begin(parser);
+        var fields = MAPPER.createObjectNode();
+        String payload = null;
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
+            parser.nextToken();
+            if (name.equals("payload")) {
+                int begin = begin(parser);
+                parser.skipChildren();
+                payload = body.substring(begin, end(parser));
+            } else {
+                fields.set(name, MAPPER.readTree(parser));
+            }
+        }
+        return new Received(fields, payload, body.substring(from, end(parser)));
+    }
+
+    public String text(String field) {
+        return fields.path(field).asText("");
+    }
+
+    public String id() {
+        return text("id");
+    }
+
+    String receipt() {
+        return text("receipt");
+    }
+
+    public String contentType() {
+        return text("contentType");
+    }
+
+    public Map<String, String> headers() {
+        var headers = new LinkedHashMap<String, String>();
+        fields.path("headers")
+                .properties()
+                .forEach(each -> headers.put(each.getKey(), each.getValue().asText()));
+        return headers;
+    }
+
+    boolean isJson() {
+        return fields.path("payloadBase64").isMissingNode() && MediaTypes.isJson(contentType());
+    }
+
+    /** The body as it was sent, but for white space in JSON. */
+    public byte[] bytes() {
+        if (fields.has("payloadBase64")) {
+            return Base64.getDecoder().decode(text("payloadBase64"));
+        }
+        return (isJson() ? String.valueOf(payload) : unquoted()).getBytes(StandardCharsets.UTF_8);
+    }
+
+    private String unquoted() {
+        try {
+            return MAPPER.readValue(String.valueOf(payload), String.class);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The line of JSON for a program. The receipt is of use to nobody when the message is acknowledged. */
+    String line() {
+        return whole.replace(",\"receipt\":\"" + receipt() + "\"", "");
+    }
+
+    /** For a terminal, which obeys some characters. */
+    String shown(boolean inFull) {
+        String text = payload == null
+                ? "(" + bytes().length + " bytes of " + contentType() + ")"
+                        + (inFull ? " " + text("payloadBase64") : "")
+                : isJson() ? payload : unquoted();
+        return harmless(inFull || text.length() <= LONGEST_SHOWN ? text : text.substring(0, LONGEST_SHOWN - 1) + "…");
+    }
+
+    static String harmless(String text) {
+        var shown = new StringBuilder();
+        text.codePoints().forEach(c -> {
+            if (c == '\n') {
+                shown.append("\\n");
+            } else if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
+                shown.append(String.format("\\u%04x", c));
+            } else {
+                shown.appendCodePoint(c);
+            }
+        });
+        return shown.toString();
+    }
+
+    /** How long ago a time of this message was, such as {@code 5m}. */
+    String ago(String field) {
+        String time = text(field);
+        return time.isEmpty()
+                ? "-"
+                : Output.about(Math.max(
+                        0, Duration.between(Instant.parse(time), Instant.now()).toMillis()));
+    }
+}

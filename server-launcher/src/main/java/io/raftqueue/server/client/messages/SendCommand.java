@@ -1,0 +1,265 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.Output;
+import io.raftqueue.server.client.terminal.Progress;
+import io.raftqueue.server.client.terminal.Signals;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Sends one message, or each line of stdin. */
+@Command(
+        name = "send",
+        sortOptions = false,
+        customSynopsis = {"queue send QUEUE MESSAGE [OPTIONS]", "       queue send QUEUE [OPTIONS] < lines.txt"},
+        description =
+                "Send a message, or each line of stdin as one. A message is JSON if it can be, else text. It is stored"
+                        + " once, also if a node fails meanwhile.",
+        footer = {"", "Exit codes: 0 when all is stored; 1 when not; 2 for a wrong command line."})
+public final class SendCommand implements Callable<Integer> {
+    @Parameters(index = "0", paramLabel = "QUEUE", description = "The first send makes it.")
+    private String queue = "";
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "MESSAGE", description = "Without it, stdin is read.")
+    private @Nullable String message;
+
+    @Option(
+            names = "--key",
+            paramLabel = "KEY",
+            description = "Store it once, however often it is sent with this key. Lines get KEY-1, KEY-2, ...")
+    private @Nullable String key;
+
+    @Option(names = "--group", paramLabel = "NAME", description = "Messages of one group are handled one at a time.")
+    private @Nullable String group;
+
+    @Option(names = "--delay", paramLabel = "TIME", description = "Deliver it later, such as in 5m.")
+    private @Nullable String delay;
+
+    @Option(names = "--ttl", paramLabel = "TIME", description = "Drop it if nobody received it after this time.")
+    private @Nullable String ttl;
+
+    @Option(names = "--header", paramLabel = "NAME=VALUE", description = "Can be repeated.")
+    private Map<String, String> headers = new LinkedHashMap<>();
+
+    @Option(names = "--content-type", paramLabel = "TYPE", description = "Such as text/csv. Else it is guessed.")
+    private @Nullable String contentType;
+
+    @Option(names = "--whole", description = "stdin is one message, with all its lines.")
+    private boolean whole;
+
+    @Option(names = "--skip", paramLabel = "N", description = "Leave out the first N lines, which were sent before.")
+    private long skip;
+
+    @Mixin
+    private final ServerOptions server = new ServerOptions();
+
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    private final Object batchUnderWay = new Object();
+    private final AtomicInteger signals = new AtomicInteger();
+    private long sent;
+    private long throughLine;
+    private boolean failed;
+
+    @Override
+    public @Nullable Integer call() throws InterruptedException, IOException {
+        if ("".equals(key)) { // lines would have the keys of each other run with this mistake
+            throw CommandFailure.usage("--key is empty: write it, or set the variable that it comes from");
+        }
+        if (skip < 0) {
+            throw CommandFailure.usage("--skip=" + skip + " is no number of lines: write 0 or more");
+        }
+        Map<String, String> fields = fields();
+        message = "-".equals(message) ? null : message; // as many programs call stdin
+        var batches = new BatchSender(server.connect().patient(Duration.ofSeconds(30)), queue);
+        if (message != null && !whole) {
+            byte[] body = message.getBytes(StandardCharsets.UTF_8);
+            if (message.indexOf('\uFFFD') >= 0) {
+                throw CommandFailure.usage("the message has characters that Java cannot read in this locale: set"
+                        + " LC_ALL=C.UTF-8, or send it by stdin, as in printf %s ... | queue send " + queue);
+            }
+            one(batches, body, fields);
+        } else if (message != null) {
+            throw CommandFailure.usage("--whole reads the message from stdin: leave " + message + " or --whole out");
+        } else if (whole) {
+            one(batches, System.in.readAllBytes(), fields);
+        } else {
+            lines(batches, System.in, fields);
+        }
+        return 0;
+    }
+
+    private void one(BatchSender batches, byte[] body, Map<String, String> fields) throws InterruptedException {
+        if (key != null) {
+            fields.put("key", Payload.quoted(key));
+        }
+        List<String> ids;
+        try {
+            ids = batches.send(List.of(Payload.message(body, contentType, fields)));
+        } catch (CommandFailure e) {
+            throw !e.isInDoubt()
+                    ? e
+                    : CommandFailure.runtime("the message may be stored or not: " + CommandFailure.oneLine(e) + "; "
+                            + (key == null ? "look before you send it again" : "send it again with the same key"));
+        }
+        Output out = server.output();
+        out.done(out.isJson() ? "{\"id\":\"" + ids.get(0) + "\"}" : ids.get(0));
+    }
+
+    private Map<String, String> fields() {
+        var fields = new LinkedHashMap<String, String>();
+        if (group != null) {
+            fields.put("group", Payload.quoted(group));
+        }
+        time(fields, "delay", delay);
+        time(fields, "ttl", ttl);
+        if (!headers.isEmpty()) {
+            var json = JsonNodeFactory.instance.objectNode();
+            headers.forEach(json::put);
+            fields.put("headers", json.toString());
+        }
+        return fields;
+    }
+
+    private static void time(Map<String, String> fields, String name, @Nullable String value) {
+        if (value != null) {
+            Duration unused = Given.time("--" + name, value, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+            fields.put(name, Payload.quoted(value));
+        }
+    }
+
+    /** Sends what is there, so that a slow source such as {@code tail -f} does not wait for a full batch. */
+    void lines(BatchSender batches, InputStream in, Map<String, String> fields)
+            throws IOException, InterruptedException {
+        if (Output.isTerminal(0)) {
+            complain("each line is a message; Ctrl-D ends");
+        }
+        var lines = new Lines(in);
+        throughLine = skip;
+        Signals.hear(signal -> {
+            if (signals.incrementAndGet() > 1) {
+                complain(
+                        "stopped within a batch: " + howFar() + ", but up to 1,000 lines behind it may be stored, too");
+                Runtime.getRuntime().halt(CommandFailure.RUNTIME);
+            }
+            synchronized (batchUnderWay) { // what is under way is stored first, so the number is right
+                if (!failed) { // else the command ends anyway, and says whether that batch is in doubt
+                    stop();
+                }
+            }
+        });
+        var progress = new Progress("messages");
+        boolean ended = false;
+        while (!ended) {
+            var batch = new ArrayList<byte[]>();
+            var numbers = new ArrayList<Long>();
+            long bytes = 0;
+            while (batch.size() < BatchSender.MESSAGES
+                    && bytes < BatchSender.BYTES
+                    && (batch.isEmpty() || lines.hasMore())) {
+                byte[] line = lines.next();
+                if (line == null) {
+                    ended = true;
+                    break;
+                }
+                if (lines.number() > skip && line.length > 0) {
+                    var own = new LinkedHashMap<>(fields);
+                    if (key != null) {
+                        own.put("key", Payload.quoted(key + "-" + lines.number()));
+                    }
+                    byte[] encoded = Payload.message(line, contentType, own);
+                    batch.add(encoded);
+                    numbers.add(lines.number());
+                    bytes += encoded.length; // each has all the headers
+                }
+            }
+            try {
+                store(batches, batch, numbers);
+            } catch (CommandFailure e) {
+                progress.end();
+                throw e;
+            }
+            progress.at(sent);
+        }
+        progress.end();
+        Output out = server.output();
+        out.done(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
+    }
+
+    /** In halves if the queue has no room for all of them: only a single line waits for room. */
+    private void store(BatchSender batches, List<byte[]> batch, List<Long> lines) throws InterruptedException {
+        int size = batch.size();
+        if (size > 0 && !storeWhole(batches, batch, lines.get(size - 1))) {
+            store(batches, batch.subList(0, size / 2), lines.subList(0, size / 2));
+            store(batches, batch.subList(size / 2, size), lines.subList(size / 2, size));
+        }
+    }
+
+    private boolean storeWhole(BatchSender batches, List<byte[]> batch, long lastLine) throws InterruptedException {
+        synchronized (batchUnderWay) {
+            if (signals.get() > 0) { // the lock is not fair: the thread of the signal may wait for many batches
+                stop();
+            }
+            try {
+                if (batches.send(batch).isEmpty()) {
+                    return false;
+                }
+            } catch (CommandFailure e) {
+                failed = true;
+                throw stopped(e, lastLine);
+            }
+            sent += batch.size();
+            throughLine = lastLine;
+            return true;
+        }
+    }
+
+    private void stop() {
+        complain("stopped: " + howFar());
+        Runtime.getRuntime().halt(CommandFailure.RUNTIME);
+    }
+
+    private CommandFailure stopped(CommandFailure cause, long lastLine) {
+        String these = "lines " + (throughLine + 1) + " to " + lastLine;
+        String why = CommandFailure.oneLine(cause) + "; ";
+        if (!cause.isInDoubt()) {
+            return CommandFailure.runtime(these + " were not sent: " + why + howFar());
+        }
+        return CommandFailure.runtime(these + " may be stored or not: " + why
+                + (throughLine == 0 ? "send them again" : howFar())
+                + (key == null ? ", if a look at the queue shows that they are not there" : ", with the same key"));
+    }
+
+    private String howFar() {
+        return throughLine == 0
+                ? "nothing was sent"
+                : "all up to line " + throughLine + " is stored, so go on with --skip=" + throughLine;
+    }
+
+    private void complain(String line) {
+        var err = Objects.requireNonNull(spec).commandLine().getErr();
+        err.println(line);
+        err.flush();
+    }
+}

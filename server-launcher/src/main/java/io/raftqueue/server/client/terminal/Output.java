@@ -1,0 +1,196 @@
+package io.raftqueue.server.client.terminal;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.BufferedWriter;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+
+/**
+ * Prints results: tables for people on a terminal, a line of JSON for each thing otherwise. When whoever reads them has seen
+ * enough, as {@code head} has, the command ends without a word.
+ */
+public final class Output {
+    private static final int TYPE = 0xF000;
+    private static final int PIPE = 0x1000;
+    private static final int SOCKET = 0xC000;
+
+    private final PrintWriter out;
+    private final boolean json;
+
+    private Output(PrintWriter out, boolean json) {
+        this.out = out;
+        this.json = json;
+    }
+
+    /** @param json null to print it unless stdout is a terminal */
+    public static Output of(CommandLine command, @Nullable Boolean json) {
+        return new Output(command.getOut(), json == null ? !isTerminal(1) : json);
+    }
+
+    /** stdout in UTF-8, whatever the locale: a message may have any character, and cron has no locale. */
+    public static PrintWriter stdout() {
+        var bytes = new FileOutputStream(FileDescriptor.out);
+        return new PrintWriter(new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8)), true);
+    }
+
+    /** @param descriptor 0 for stdin, 1 for stdout, 2 for stderr */
+    public static boolean isTerminal(int descriptor) {
+        try {
+            String file = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))
+                    .toString();
+            return file.startsWith("/dev/pts/") || file.startsWith("/dev/tty") || file.equals("/dev/console");
+        } catch (IOException | UnsupportedOperationException e) {
+            return testsAsTerminal(descriptor); // not Linux
+        }
+    }
+
+    private static boolean testsAsTerminal(int descriptor) {
+        try {
+            return new ProcessBuilder("test", "-t", Integer.toString(descriptor))
+                            .inheritIO()
+                            .start()
+                            .waitFor()
+                    == 0;
+        } catch (IOException e) {
+            return false;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /** Whether lines of JSON are wanted, and no table. */
+    public boolean isJson() {
+        return json;
+    }
+
+    /** Prints the table, unless JSON is wanted. */
+    public void table(List<String> head, List<List<String>> rows) {
+        if (!json) {
+            var all = new ArrayList<List<String>>();
+            all.add(head);
+            all.addAll(rows);
+            table(all).forEach(out::println);
+            flush();
+        }
+    }
+
+    /** Prints the line, if JSON is wanted. */
+    public void json(JsonNode line) {
+        if (json) {
+            line(line.toString());
+        }
+    }
+
+    /** Prints lines in any case, all at once. */
+    public void lines(List<String> lines) {
+        if (!lines.isEmpty()) {
+            line(String.join(System.lineSeparator(), lines));
+        }
+    }
+
+    /** Prints a body and the end of a line. */
+    public void bytes(byte[] body) {
+        String text = new String(body, StandardCharsets.UTF_8);
+        if (text.indexOf('\uFFFD') < 0) {
+            line(text);
+            return;
+        }
+        flush();
+        try {
+            new FileOutputStream(FileDescriptor.out).write(body);
+        } catch (IOException e) {
+            throw unwritten();
+        }
+        line("");
+    }
+
+    /** Prints a line in any case. */
+    public void line(String line) {
+        out.println(line);
+        flush();
+    }
+
+    /** Prints what was done. A program that got an exit code of failure for it would do it twice. */
+    public void done(String line) {
+        try {
+            line(line);
+        } catch (CommandFailure e) {
+            if (e.exitCode() != 0) {
+                System.err.println("it is done, but " + CommandFailure.oneLine(e) + ": " + line);
+            }
+        }
+    }
+
+    /**
+     * Returns when whoever reads has it, or a pipe has.
+     *
+     * @throws CommandFailure if nobody reads any more, which is no error, or if it cannot be written
+     */
+    private void flush() {
+        if (out.checkError()) {
+            throw unwritten();
+        }
+    }
+
+    private static CommandFailure unwritten() {
+        return isFollowed()
+                ? CommandFailure.quiet()
+                : CommandFailure.runtime("stdout cannot be written: make room on its disk, or write to another place");
+    }
+
+    /** Whether another program reads stdout, and may end at any time. */
+    public static boolean isFollowed() {
+        try {
+            int type = (Integer) Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") & TYPE;
+            return type == PIPE || type == SOCKET;
+        } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** About how long that is: one unit is enough. */
+    public static String about(long millis) {
+        long[] units = {86_400_000, 3_600_000, 60_000, 1_000};
+        String names = "dhms";
+        for (int i = 0; i < units.length; i++) {
+            if (millis >= 2 * units[i] || i == units.length - 1) {
+                return millis / units[i] + names.substring(i, i + 1);
+            }
+        }
+        throw new IllegalStateException();
+    }
+
+    public static String orDash(@Nullable String text) {
+        return text == null || text.isEmpty() ? "-" : text;
+    }
+
+    /** Lines with columns as wide as their widest cell. */
+    public static List<String> table(List<List<String>> rows) {
+        int[] widths = new int[rows.get(0).size()];
+        for (List<String> row : rows) {
+            for (int i = 0; i < widths.length; i++) {
+                widths[i] = Math.max(widths[i], row.get(i).length());
+            }
+        }
+        var lines = new ArrayList<String>();
+        for (List<String> row : rows) {
+            var line = new StringBuilder();
+            for (int i = 0; i < widths.length; i++) {
+                line.append(row.get(i)).append(" ".repeat(widths[i] - row.get(i).length() + 2));
+            }
+            lines.add(line.toString().stripTrailing());
+        }
+        return lines;
+    }
+}

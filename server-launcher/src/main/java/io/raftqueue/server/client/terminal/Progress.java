@@ -1,0 +1,39 @@
+package io.raftqueue.server.client.terminal;
+
+import java.util.Locale;
+
+/** Says on a terminal how far something is, a few times a second. Says nothing elsewhere. */
+public final class Progress {
+    private static final long PAUSE_NANOS = 200_000_000;
+
+    private final String what;
+    private final boolean shown = Output.isTerminal(2);
+    private final long began = System.nanoTime();
+    private long last = began;
+    private boolean any;
+
+    /** Begins to count the time. */
+    public Progress(String what) {
+        this.what = what;
+    }
+
+    /** How many are done by now. */
+    public void at(long count) {
+        long now = System.nanoTime();
+        if (shown && now - last > PAUSE_NANOS) {
+            last = now;
+            any = true;
+            double seconds = (now - began) / 1e9;
+            System.err.print(String.format(Locale.ROOT, "\r%,d %s, %,.0f/s\u001b[K", count, what, count / seconds));
+            System.err.flush();
+        }
+    }
+
+    /** Removes the line. */
+    public void end() {
+        if (any) {
+            System.err.print("\r\u001b[K");
+            System.err.flush();
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package io.raftqueue.server.client.work;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commands that end with this program, however it ends. Each runs in a session of its own, so that Ctrl-C and a terminal that
+ * closes do not reach it, and all that it started can be ended together.
+ *
+ * <p>After kill -9 nothing of this program runs any more. So a small shell beside it knows the commands, and ends them when
+ * the pipe from here closes. Linux can also signal a child whose parent died, but not what that child started.
+ */
+final class Children implements AutoCloseable {
+    private static final String WATCHER = """
+            trap '' INT TERM HUP
+            all=
+            while read -r what who; do
+              rest=
+              runs=
+              for each in $all; do
+                if [ "$each" = "$who" ]; then runs=yes; else rest="$rest $each"; fi
+              done
+              case $what in
+                begin) all="$rest $who" ;;
+                end) all=$rest ;;
+                *) [ -z "$runs" ] || kill -s "$what" -- "$who" ;;
+              esac
+            done
+            for each in $all; do kill -s TERM -- "$each"; done
+            [ -z "$all" ] || sleep 5
+            for each in $all; do kill -s KILL -- "$each"; done
+            """;
+
+    private static final String OWN_SESSION =
+            "use POSIX; POSIX::setsid(); exec { $ARGV[0] } @ARGV or exit 127"; // macOS has no setsid
+
+    private final List<String> ownSession;
+    private final @Nullable Process watcher;
+
+    Children() {
+        this.ownSession = find("setsid") != null
+                ? List.of("setsid")
+                : find("perl") != null ? List.of("perl", "-e", OWN_SESSION) : List.of();
+        this.watcher = watcher();
+    }
+
+    private @Nullable Process watcher() {
+        try {
+            return new ProcessBuilder(inOwnSession(List.of("/bin/sh", "-c", WATCHER)))
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+        } catch (IOException e) {
+            return null; // no shell here: then they are ended by this program alone
+        }
+    }
+
+    /** The program that a shell would run; null if there is none. */
+    static @Nullable Path find(String name) {
+        if (name.indexOf('/') >= 0) {
+            return runs(Path.of(name)) ? Path.of(name) : null;
+        }
+        for (String folder : String.valueOf(System.getenv("PATH")).split(File.pathSeparator, -1)) {
+            if (runs(Path.of(folder, name))) {
+                return Path.of(folder, name);
+            }
+        }
+        return null;
+    }
+
+    private static boolean runs(Path file) {
+        return Files.isRegularFile(file) && Files.isExecutable(file);
+    }
+
+    List<String> inOwnSession(List<String> command) {
+        var whole = new ArrayList<>(ownSession);
+        whole.addAll(command);
+        return whole;
+    }
+
+    /** Starts a command that {@link #inOwnSession} made. */
+    Process start(ProcessBuilder command) throws IOException {
+        Process child = command.start();
+        tell("begin", child);
+        return child;
+    }
+
+    /** It is over, and its number may belong to another process soon. */
+    void ended(Process child) {
+        tell("end", child);
+    }
+
+    /** Sends a signal to the command and all that it started, unless it has {@link #ended}. */
+    void signal(Process child, boolean kill) {
+        if (watcher == null && kill) {
+            child.destroyForcibly();
+        } else if (watcher == null) {
+            child.destroy();
+        } else {
+            tell(kill ? "KILL" : "TERM", child);
+        }
+    }
+
+    private synchronized void tell(String what, Process child) {
+        if (watcher == null) {
+            return;
+        }
+        try {
+            OutputStream out = watcher.getOutputStream();
+            String line = what + " " + (ownSession.isEmpty() ? "" : "-") + child.pid() + "\n";
+            out.write(line.getBytes(StandardCharsets.US_ASCII));
+            out.flush();
+        } catch (IOException e) {
+            // Somebody killed the watcher. The commands run on, and are ended by this program alone.
+            if (what.equals("KILL")) {
+                child.destroyForcibly();
+            } else if (what.equals("TERM")) {
+                child.destroy();
+            }
+        }
+    }
+
+    /** Ends the commands that still run. */
+    @Override
+    public synchronized void close() {
+        if (watcher != null) {
+            try {
+                watcher.getOutputStream().close();
+            } catch (IOException e) {
+                // it is gone
+            }
+        }
+    }
+}

@@ -1,0 +1,177 @@
+package io.raftqueue.server.client.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpServer;
+import io.raftqueue.RaftNode;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.log.BackupReader;
+import io.raftqueue.server.client.Typed;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code queue backup} and {@code queue members} against one node. */
+@Timeout(120)
+class OperatorCommandsTest {
+    private static RaftNode node;
+    private static HttpAdapter http;
+
+    @TempDir
+    private Path directory;
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = RaftNode.temporary();
+        http = HttpAdapter.builder(node).address("localhost:0").start();
+        node.awaitReady(Duration.ofSeconds(30));
+        node.queue("orders", PayloadCodec.string()).sendAll(List.of("a", "b", "c"));
+    }
+
+    @AfterAll
+    static void close() {
+        http.close();
+        node.close();
+    }
+
+    private static Typed queue(String... arguments) {
+        return Typed.queue(Map.of("RAFTQUEUE_SERVER", http.address(), "HOME", "/nonexistent"), arguments);
+    }
+
+    private List<String> files() throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.map(file -> file.getFileName().toString()).sorted().toList();
+        }
+    }
+
+    @Test
+    void aBackupReplacesTheOneBefore() throws IOException {
+        Path file = directory.resolve("shop.backup");
+        Files.writeString(file, "an older one");
+
+        Typed backup = queue("backup", file.toString());
+
+        assertThat(backup.code()).as(backup.err()).isZero();
+        assertThat(backup.out()).contains("\"messages\":3", "shop.backup");
+        assertThat(files()).containsExactly("shop.backup");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                .isEqualTo("rw-------");
+        try (InputStream written = Files.newInputStream(file)) {
+            assertThat(BackupReader.check(written).messages()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void inADirectoryTheNameHasTheTimeAndTheNewestAreKept() throws IOException {
+        for (String old : List.of("20200101T000000Z", "20200102T000000Z", "20200103T000000Z")) {
+            Files.createFile(directory.resolve("raftqueue-" + old + ".backup"));
+        }
+        Files.createFile(directory.resolve("other.backup"));
+
+        assertThat(queue("backup", directory.toString(), "--keep=2").code()).isZero();
+
+        assertThat(files()).hasSize(3).contains("other.backup", "raftqueue-20200103T000000Z.backup");
+        assertThat(queue("backup", directory.resolve("x").toString(), "--keep=2")
+                        .code())
+                .isEqualTo(2);
+    }
+
+    /** Such as a nightly job that ran out of memory or time: the disk would be full after some months. */
+    @Test
+    void whatAKilledBackupLeftGoesUnlessItStillRuns() throws Exception {
+        Files.createFile(directory.resolve("raftqueue-20200101T000000Z.backup.part"));
+        Path running = directory.resolve("raftqueue-20200102T000000Z.backup");
+        try (BackupFile other = BackupFile.create(running)) {
+            assertThat(queue("backup", directory.toString()).code()).isZero();
+
+            assertThat(files()).hasSize(2).contains(running.getFileName() + ".part");
+            var whole = new ByteArrayOutputStream();
+            node.backup(whole);
+            other.write(new ByteArrayInputStream(whole.toByteArray()));
+        }
+    }
+
+    @Test
+    void aBackupStaysThoughAClockWasAheadWhenAnotherWasMade() throws IOException {
+        Files.createFile(directory.resolve("raftqueue-20990101T000000Z.backup"));
+
+        assertThat(queue("backup", directory.toString(), "--keep=1").code()).isZero();
+
+        assertThat(files())
+                .singleElement()
+                .asString()
+                .startsWith("raftqueue-20")
+                .doesNotContain("2099");
+    }
+
+    /** As when a node dies, or something between it and this machine. */
+    @Test
+    void aBackupThatIsNotWholeIsNeverThere() throws Exception {
+        var whole = new ByteArrayOutputStream();
+        node.backup(whole);
+        byte[] cut = Arrays.copyOf(whole.toByteArray(), whole.size() - 1);
+        Path file = directory.resolve("shop.backup");
+        Files.writeString(file, "an older one");
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            boolean breaks =
+                    exchange.getRequestURI().getQuery() == null && file.toFile().length() % 2 == 0;
+            exchange.sendResponseHeaders(200, breaks ? cut.length + 1 : cut.length);
+            exchange.getResponseBody().write(cut);
+            exchange.close();
+        });
+        server.start();
+        try {
+            String address = "localhost:" + server.getAddress().getPort();
+            Typed broken = queue("backup", file.toString(), "--server=" + address);
+            assertThat(broken.code()).isEqualTo(1);
+            assertThat(broken.err()).contains("cut off", "run this again");
+            Files.writeString(file, "an older one.");
+            Typed shorter = queue("backup", file.toString(), "--server=" + address);
+            assertThat(shorter.code()).isEqualTo(1);
+            assertThat(shorter.err()).contains("no whole backup (it is cut off, at byte");
+        } finally {
+            server.stop(0);
+        }
+        assertThat(files()).containsExactly("shop.backup");
+        assertThat(file).hasContent("an older one.");
+    }
+
+    @Test
+    void whatCannotBeWrittenIsSaid() {
+        Typed backup = queue("backup", directory.resolve("none/shop.backup").toString());
+        assertThat(backup.code()).isEqualTo(1);
+        assertThat(backup.err()).contains("there is no directory for").hasLineCount(1);
+    }
+
+    @Test
+    void membersAreListedAndChanged() {
+        String id = node.id();
+        assertThat(queue("members").out()).contains("\"id\":\"" + id + "\"", "\"role\":\"Leader\"");
+        assertThat(queue("members", "--json=false").lines().get(0)).matches("ID +ROLE +RAFT +HTTP +LAG +LAST CONTACT");
+        assertThat(queue("members", "lead", id).out()).isEqualTo(id + " leads\n");
+        assertThat(queue("members", "lead", "node09").code()).isEqualTo(3);
+        assertThat(queue("members", "remove", "node09").err()).contains("no member is called node09");
+        Typed alone = queue("members", "remove", id);
+        assertThat(alone.code()).isEqualTo(1);
+        assertThat(alone.err()).contains("is the only voter").hasLineCount(1);
+        assertThat(queue("members", "add", "node02", "nowhere").err()).contains("HOST:PORT=nowhere is malformed");
+    }
+}

@@ -1,0 +1,25 @@
+package io.raftqueue.server.client.messages;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.server.client.BehindProxy;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The advice for a full queue helps with either limit. */
+class AdviceForBytesTest extends BehindProxy {
+    @Test
+    void alsoForAQueueThatLimitsOnlyBytes() {
+        queue.configure(settings -> settings.maxBytes(3));
+        var sender = new BatchSender(new ClusterClient(List.of(address()), Login.NONE), name);
+        byte[] message = "{\"payload\":12345}".getBytes(StandardCharsets.UTF_8);
+
+        assertThatThrownBy(() -> sender.send(List.of(message)))
+                .isInstanceOf(CommandFailure.class)
+                .hasMessageEndingWith("maxMessages or maxBytes");
+    }
+}

@@ -1,0 +1,291 @@
+package io.raftqueue.server.client.messages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpServer;
+import io.raftqueue.Delivery;
+import io.raftqueue.Message;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.Typed;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Commands that meet a node that dies within its answer, a proxy whose node is gone, or a server that is no node. */
+@Timeout(60)
+class BadAnswersTest {
+    private static final String NO_LEADER = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
+
+    private static RaftNode node;
+    private static HttpAdapter http;
+
+    private final List<HttpServer> servers = new ArrayList<>();
+    private final AtomicInteger asked = new AtomicInteger();
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = RaftNode.temporary();
+        node.awaitReady(Duration.ofSeconds(60));
+        http = HttpAdapter.builder(node).address("localhost:0").start();
+    }
+
+    @AfterAll
+    static void stop() {
+        http.close();
+        node.close();
+    }
+
+    @AfterEach
+    void stopOthers() {
+        servers.forEach(server -> server.stop(0));
+    }
+
+    /** Gives this answer to everything, but for so many bytes at its end. */
+    private HostPort server(int status, String body, int missing) throws IOException {
+        return server(exchange -> {
+            asked.incrementAndGet();
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(status, body.length() + missing);
+            exchange.getResponseBody().write(body.getBytes(StandardCharsets.US_ASCII));
+            exchange.getResponseBody().flush();
+            exchange.close();
+        });
+    }
+
+    private HostPort server(HttpHandler handler) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", handler);
+        server.start();
+        servers.add(server);
+        return new HostPort("127.0.0.1", server.getAddress().getPort());
+    }
+
+    private static Typed queue(String servers, String... arguments) {
+        return Typed.queue(Map.of(ServerOptions.SERVER, servers, "HOME", "/nonexistent"), arguments);
+    }
+
+    /** Who is told that nothing was sent sends it again. And "queue work" goes on only after what is temporary. */
+    @ParameterizedTest
+    @CsvSource({"201, 9", "502, 0", "503, 0", "504, 0"})
+    void whatMayBeStoredIsInDoubtAndMayPass(int status, int missing) throws IOException {
+        var sender = new BatchSender(new ClusterClient(List.of(server(status, "{", missing)), Login.NONE), "doubt");
+
+        assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8))))
+                .isInstanceOfSatisfying(CommandFailure.class, failure -> {
+                    assertThat(failure.isInDoubt()).as("in doubt").isTrue();
+                    assertThat(failure.isTemporary()).as("temporary").isTrue();
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"201, 9", "502, 0"})
+    void theNextServerIsAsked(int status, int missing) throws IOException {
+        Typed sent = queue(server(status, "{", missing) + "," + http.address(), "send", "next", "x");
+
+        assertThat(sent.err()).isEmpty();
+        assertThat(sent.out()).startsWith("{\"id\":");
+    }
+
+    /** Envoy says 503 also when its node has got the request. A second purge would remove what was sent meanwhile. */
+    @Test
+    void aPurgeIsNotRepeatedAfterThe503OfAProxy() throws IOException {
+        queue(http.address(), "send", "kept", "x");
+        var client = new ClusterClient(
+                List.of(server(503, "reset", 0), HostPort.parse(http.address(), HostPort.Use.TO_REACH)), Login.NONE);
+
+        assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
+                .hasMessageContaining("may have been done");
+        assertThat(node.queueStats("kept").depth()).isEqualTo(1);
+    }
+
+    @Test
+    void aBackupThatIsCutOffComesFromTheNextServer(@TempDir Path folder) throws IOException {
+        Typed backup = queue(server(200, "R", 9) + "," + http.address(), "backup", folder.toString());
+
+        assertThat(backup.err()).isEmpty();
+        assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"<html>Welcome</html>", "ok"})
+    void aPageInsteadOfABackupIsNotBlamedOnTheDisk(String page, @TempDir Path folder) throws IOException {
+        HostPort other = server(200, page, 0);
+
+        Typed backup = queue(other.toString(), "backup", folder.toString());
+
+        assertThat(backup.code()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(backup.err())
+                .hasLineCount(1)
+                .contains(other.toString(), "give --server the HTTP address of a RaftQueue node")
+                .doesNotContain("disk");
+        assertThat(folder).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {500, 524})
+    void eachErrorOfAProxyLeavesAPurgeInDoubt(int status) throws IOException {
+        var client = new ClusterClient(List.of(server(status, "no", 0)), Login.NONE);
+
+        assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
+                .hasMessageContaining("may have been done");
+    }
+
+    /** As a server for files answers a POST. */
+    @Test
+    @Timeout(10)
+    void aServerThatKnowsNoPostHasStoredNothing() throws IOException {
+        Typed sent = queue(server(501, "<html>", 0).toString(), "send", "orders", "x");
+
+        assertThat(sent.err()).contains("give --server the HTTP address").doesNotContain("may be stored");
+        assertThat(asked).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--key=A | 404 | <html>",
+                "--skip=0 | 413 | <html>",
+                "--skip=0 | 400 | {\"type\":\"urn:raftqueue:not-applied:use-https\"}"
+            })
+    void linesWhoseAnswerIsLostAreNotCalledUnsent(String option, int status, String refusal) throws IOException {
+        String both = server(502, "no", 0) + "," + server(status, refusal, 0);
+        InputStream before = System.in;
+        System.setIn(new ByteArrayInputStream("a\nb\n".getBytes(StandardCharsets.US_ASCII)));
+        try {
+            assertThat(queue(both, "send", "orders", option).err())
+                    .contains("lines 1 to 2 may be stored or not")
+                    .doesNotContain("nothing was sent");
+        } finally {
+            System.setIn(before);
+        }
+    }
+
+    /** A proxy loses the answer with the first message. That lease ends when the command has seen it. */
+    @Test
+    void aMoveKeepsTheOrderWhenTheAnswerToALeaseIsLost() throws IOException, InterruptedException {
+        RaftQueue<String> from = node.queue("from", PayloadCodec.string());
+        from.sendAll(List.of("a", "b"));
+        Delivery<String> lost = from.lease();
+        HostPort losing = server(502, "no", 0);
+        HostPort passing = server(exchange -> {
+            String target = exchange.getRequestURI().toString();
+            NodeClient.Answer answer = ofNode(
+                    exchange.getRequestMethod(),
+                    target,
+                    exchange.getRequestBody().readAllBytes());
+            if (target.equals("/queues/from") && asked.incrementAndGet() == 2) {
+                lost.release();
+            }
+            exchange.sendResponseHeaders(answer.status(), answer.body().isEmpty() ? -1 : 0);
+            exchange.getResponseBody().write(answer.body().getBytes(StandardCharsets.UTF_8));
+            exchange.close();
+        });
+
+        Typed move = queue(losing + "," + passing, "move", "from", "to");
+
+        assertThat(move.out()).contains("{\"moved\":2}");
+        assertThat(node.queue("to", PayloadCodec.string()).browse(9))
+                .extracting(Message::payload)
+                .containsExactly("a", "b");
+    }
+
+    private static NodeClient.Answer ofNode(String method, String target, byte[] body) throws IOException {
+        Duration time = Duration.ofSeconds(30);
+        try {
+            return NodeClient.Answer.of(new NodeClient(time)
+                    .send(
+                            HostPort.parse(http.address(), HostPort.Use.TO_REACH),
+                            method,
+                            target,
+                            List.of(),
+                            body,
+                            time));
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        }
+    }
+
+    @Test
+    void statusAsksTheNextServer() throws IOException {
+        Typed status = queue(server(200, "{", 9) + "," + http.address(), "status");
+
+        assertThat(status.err()).isEmpty();
+        assertThat(status.code()).isZero();
+    }
+
+    @Test
+    void aServerThatFailedAtTheLeaseIsNotAskedForTheAck() throws IOException {
+        queue(http.address(), "send", "acked", "x");
+
+        Typed received = queue(server(503, NO_LEADER, 0) + "," + http.address(), "receive", "acked");
+
+        assertThat(received.out()).contains("\"payload\":\"x\"");
+        assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+    }
+
+    /** Other requests wait for 15 seconds, in which another worker would get the message. */
+    @Test
+    @Timeout(14)
+    void anExtensionLeavesAFrozenServerBeforeTheLeaseEnds() throws IOException, InterruptedException {
+        try (var frozen = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
+            var client = new ClusterClient(
+                    List.of(new HostPort("127.0.0.1", frozen.getLocalPort()), server(200, "{}", 0)), Login.NONE);
+            String body = "{\"messages\":[{\"id\":\"1\",\"payload\":1,\"receipt\":\"r\"}]}";
+
+            new HeldLeases(client, "orders", Duration.ofSeconds(3), Duration.ZERO)
+                    .extend(Received.of(new NodeClient.Answer(200, body, Optional.empty())));
+
+            assertThat(asked).hasValue(1);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "send orders x, <html>",
+        "send orders x, {}",
+        "list, <html>",
+        "peek orders, <html>",
+        "receive orders, <html>",
+        "set orders paused=true, <html>",
+        "members remove node03, <html>",
+        "members add node04 localhost:1, <html>"
+    })
+    void theConsentOfAnotherServerIsNoSuccess(String line, String body) throws IOException {
+        Typed typed = queue(server(200, body, 0).toString(), line.split(" "));
+
+        assertThat(typed.code()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(typed.err()).hasLineCount(1).contains("give --server the HTTP address of a RaftQueue node");
+    }
+}

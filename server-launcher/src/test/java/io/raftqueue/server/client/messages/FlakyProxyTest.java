@@ -1,0 +1,404 @@
+package io.raftqueue.server.client.messages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.raftqueue.Message;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.Main;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.Typed;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Commands that know one address only: that of a proxy which loses, cuts or repeats what it passes on. */
+@Timeout(60)
+class FlakyProxyTest {
+    private static final Duration TIME = Duration.ofSeconds(30);
+
+    private static RaftNode node;
+    private static HttpAdapter http;
+
+    private final String name = "q" + UUID.randomUUID();
+    private final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());
+    private final HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    private final HostPort address =
+            new HostPort("127.0.0.1", proxy.getAddress().getPort());
+
+    /** Of the numbered requests that reached the proxy. */
+    private final List<String> sessions = new CopyOnWriteArrayList<>();
+
+    FlakyProxyTest() throws IOException {}
+
+    /** What the proxy does with one request. */
+    private interface Trouble {
+        Answer answer(Callable<Answer> pass) throws Exception;
+    }
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = RaftNode.temporary();
+        node.awaitReady(TIME);
+        http = HttpAdapter.builder(node).address("localhost:0").start();
+    }
+
+    @AfterAll
+    static void stop() {
+        http.close();
+        node.close();
+    }
+
+    @AfterEach
+    void stopProxy() {
+        proxy.stop(0);
+    }
+
+    /** The first requests whose path ends so meet these, one each. All others pass. */
+    private void proxy(String end, Trouble... troubles) {
+        var met = new AtomicInteger();
+        proxy.createContext("/", exchange -> {
+            var headers = new ArrayList<String>();
+            exchange.getRequestHeaders().forEach((header, values) -> {
+                if (header.startsWith("Raftqueue")) {
+                    headers.addAll(List.of(header, values.get(0)));
+                }
+            });
+            sessions.addAll(exchange.getRequestHeaders().getOrDefault("Raftqueue-Session", List.of()));
+            String target = exchange.getRequestURI().toString();
+            byte[] body = exchange.getRequestBody().readAllBytes();
+            HostPort behind = HostPort.parse(http.address(), HostPort.Use.TO_REACH);
+            Callable<Answer> pass = () -> Answer.of(
+                    new NodeClient(TIME).send(behind, exchange.getRequestMethod(), target, headers, body, TIME));
+            int turn = exchange.getRequestURI().getPath().endsWith(end) ? met.getAndIncrement() : troubles.length;
+            try (exchange) {
+                Answer answer = turn < troubles.length ? troubles[turn].answer(pass) : pass.call();
+                exchange.getResponseHeaders().add("Content-Type", "application/json");
+                exchange.sendResponseHeaders(answer.status(), answer.status() == 204 ? -1 : 0);
+                exchange.getResponseBody().write(answer.body().getBytes(UTF_8));
+            } catch (Exception e) {
+                throw new IOException(e);
+            }
+        });
+        proxy.start();
+    }
+
+    private static Trouble refuses(int status) {
+        return pass -> new Answer(status, "no", Optional.empty());
+    }
+
+    private static Answer loses(Callable<Answer> pass) throws Exception {
+        pass.call();
+        return refuses(502).answer(pass);
+    }
+
+    private static Answer repeats(Callable<Answer> pass) throws Exception {
+        pass.call();
+        return pass.call();
+    }
+
+    /** Repeats it when the cluster has forgotten the first answer. */
+    private static Answer repeatsLate(Callable<Answer> pass) throws Exception {
+        pass.call();
+        String problem =
+                "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"begin a new session\"}";
+        return new Answer(410, problem, Optional.empty());
+    }
+
+    private Typed typed(String... arguments) {
+        return Typed.queue(Map.of(ServerOptions.SERVER, address.toString(), "HOME", "/nonexistent"), arguments);
+    }
+
+    private static List<String> stored(String queue) {
+        return node.queue(queue, PayloadCodec.string()).browse(999).stream()
+                .map(Message::payload)
+                .toList();
+    }
+
+    private void linesAreStoredOnce(int count) {
+        List<String> lines = IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
+        assertThat(piped(lines, "send", name).lines()).containsExactly("{\"sent\":" + count + "}");
+        assertThat(stored(name)).isEqualTo(lines);
+    }
+
+    private Typed piped(List<String> lines, String... arguments) {
+        InputStream before = System.in;
+        System.setIn(new ByteArrayInputStream(String.join("\n", lines).getBytes(UTF_8)));
+        try {
+            return typed(arguments);
+        } finally {
+            System.setIn(before);
+        }
+    }
+
+    @Test
+    void aBatchThatIsRepeatedIsStoredOnce() {
+        proxy(":batch", FlakyProxyTest::repeats);
+
+        linesAreStoredOnce(40);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 40})
+    void linesAreStoredOnceThoughAnswersGetLost(int count) {
+        proxy(":batch", FlakyProxyTest::loses, FlakyProxyTest::loses);
+
+        linesAreStoredOnce(count);
+    }
+
+    @Test
+    @Tag("slow")
+    void aSendIsStoredOnceInAQueueThatForgetsKeysSoon() {
+        queue.configure(settings -> settings.deduplicationWindow(Duration.ofSeconds(1)));
+        proxy(":batch", pass -> {
+            Answer lost = loses(pass);
+            await().pollDelay(Duration.ofMillis(1_500)).until(() -> true); // nothing shows the end of a window
+            return lost;
+        });
+
+        linesAreStoredOnce(1);
+    }
+
+    /** The cluster would repeat its refusal for a request with the same number. */
+    @Test
+    void aSendWaitsForRoom() {
+        queue.configure(settings -> settings.maxMessages(1));
+        queue.send("in the way");
+        proxy(":batch", FlakyProxyTest::loses, pass -> {
+            queue.take();
+            return pass.call();
+        });
+
+        linesAreStoredOnce(1);
+    }
+
+    /** The cluster keeps only so many, and would forget those of other programs. */
+    @Test
+    void aSendThatWaitsForRoomKeepsItsSession() {
+        queue.configure(settings -> settings.maxMessages(1));
+        queue.send("in the way");
+        proxy(":batch", Callable::call, Callable::call, pass -> {
+            queue.take();
+            return pass.call();
+        });
+
+        linesAreStoredOnce(1);
+        assertThat(Set.copyOf(sessions)).hasSize(1);
+    }
+
+    @Test
+    void aForgottenAnswerIsADoubtAtOnce() {
+        proxy(":batch", FlakyProxyTest::repeatsLate);
+
+        Typed sent = piped(List.of("a"), "send", name);
+
+        assertThat(stored(name)).containsExactly("a");
+        assertThat(sent.code()).isEqualTo(1);
+        assertThat(sent.err()).startsWith("lines 1 to 1 may be stored or not").doesNotContain("begin a new session");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1", "{\"queue\":\"q\",\"state\":\"ready\",\"id\":\"1\",\"key\":\"k\",\"payload\":1}"})
+    void anImportIsStoredOnceInAQueueThatKeepsNoKeys(String line) {
+        queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        proxy(":batch", FlakyProxyTest::loses);
+
+        assertThat(piped(List.of(line), "import", "--to=" + name).code()).isZero();
+        assertThat(stored(name)).containsExactly("1");
+    }
+
+    /** An import tries again when the patience of its client is over. */
+    @ParameterizedTest
+    @ValueSource(strings = {"no", "{\"type\":\"urn:raftqueue:not-applied:storage-full\"}"})
+    void aBatchThatFailedKeepsItsNumber(String refusal) throws InterruptedException {
+        proxy(":batch", pass -> {
+            pass.call();
+            return new Answer(507, refusal, Optional.empty());
+        });
+        var sender = new BatchSender(new ClusterClient(List.of(address), Login.NONE), name);
+        List<byte[]> batch = Collections.nCopies(40, "{\"payload\":1}".getBytes(UTF_8));
+        assertThatThrownBy(() -> sender.send(batch)).isInstanceOf(CommandFailure.class);
+
+        sender.send(batch);
+        assertThat(stored(name)).hasSize(40);
+
+        sender.send(batch);
+        assertThat(stored(name)).as("after an answer, the same is a new batch").hasSize(80);
+    }
+
+    /** It gives up after more than ten minutes, when the keys of all that it stored are forgotten. */
+    @Test
+    void anImportThatFailsSaysForHowLongItCanBeRepeated() {
+        proxy(":batch", refuses(404));
+
+        assertThat(piped(List.of("1"), "import", "--to=" + name).err()).contains("10 minutes");
+    }
+
+    /** A proxy that ends its answer in good order when that of its node breaks off. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 9})
+    void halfAnAnswerIsNone(int length) {
+        proxy(":batch", pass -> new Answer(201, pass.call().body().substring(0, length), Optional.empty()));
+
+        linesAreStoredOnce(3);
+    }
+
+    @Test
+    void requeueCountsWhatALostTryDid() throws InterruptedException {
+        queue.send("a");
+        queue.lease().reject("no");
+        proxy(":requeue", FlakyProxyTest::loses);
+
+        assertThat(typed("requeue", name).lines()).containsExactly("{\"requeued\":1}");
+    }
+
+    @Test
+    void requeueSaysThatItIsInDoubt() throws InterruptedException {
+        queue.send("a");
+        queue.lease().reject("no");
+        proxy(":requeue", FlakyProxyTest::loses, refuses(404));
+
+        assertThat(typed("requeue", name).err()).startsWith("messages may be ready again or not");
+        assertThat(stored(name)).containsExactly("a");
+    }
+
+    @Test
+    void requeueOfWhatIsNotThereEndsWithThree() {
+        queue.send("a");
+        proxy(":requeue", FlakyProxyTest::loses);
+
+        Typed noQueue = typed("requeue", name + "-not");
+
+        assertThat(noQueue.code()).isEqualTo(3);
+        assertThat(noQueue.err()).startsWith("there is no queue");
+        assertThat(typed("requeue", name, "7").code()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {408, 429, 500})
+    void workOutlastsTheMoodsOfAProxy(int status) {
+        queue.send("a");
+        proxy("/lease", refuses(status));
+
+        assertThat(typed("work", name, "--until-empty", "--", "true").code()).isZero();
+        assertThat(stored(name)).isEmpty();
+    }
+
+    @Test
+    void oneLostExtensionLeavesNoLeaseAsItWas() throws InterruptedException {
+        queue.send("a");
+        var extended = new CompletableFuture<Answer>();
+        proxy("/extend", refuses(502), pass -> {
+            extended.complete(pass.call());
+            return extended.join();
+        });
+        var leases = new HeldLeases(new ClusterClient(List.of(address), Login.NONE), name, TIME, Duration.ZERO);
+
+        leases.extend(leases.lease(1, Duration.ZERO));
+
+        assertThat(extended).isCompletedWithValueMatching(Answer::isSuccess);
+    }
+
+    @Test
+    void aMoveGoesOnAfterALostLease() {
+        queue.sendAll(List.of("a", "b"));
+        proxy("/lease", refuses(502));
+
+        assertThat(typed("move", name, name + "-to").err()).isEmpty();
+        assertThat(stored(name + "-to")).containsExactly("a", "b");
+    }
+
+    @Test
+    void aMoveSaysThatItsLastMessageIsInDoubt() {
+        queue.sendAll(List.of("a", "b"));
+        proxy("/ack", FlakyProxyTest::loses, refuses(404));
+
+        assertThat(typed("move", name, name + "-to").err()).startsWith("0 or 1 messages were moved");
+        assertThat(stored(name + "-to")).containsExactly("a");
+    }
+
+    @Test
+    void aMoveThatCannotLeaseAnyMoreSaysHowFarItCame() {
+        queue.send("a");
+        proxy("/lease", Callable::call, refuses(404));
+
+        assertThat(typed("move", name, name + "-to").err()).startsWith("1 messages were moved");
+    }
+
+    @Test
+    void receiveSaysThatWhatItPrintedMayComeAgain() {
+        queue.send("a");
+        proxy(":ack", refuses(404));
+
+        assertThat(typed("receive", name).err()).startsWith("what was printed last may be delivered again");
+    }
+
+    @Test
+    void theLimitOfAProxyIsNotTakenForAWrongAddress() {
+        proxy(":batch", refuses(413));
+
+        assertThat(typed("send", name, "a").err())
+                .contains("let the proxy take")
+                .doesNotContain("--server");
+    }
+
+    /** Who presses Ctrl-C does so when the command hangs, and that is when a batch is in doubt. */
+    @Test
+    @Tag("slow")
+    void aSignalDoesNotHideADoubt() throws IOException {
+        var command = new CompletableFuture<Process>();
+        Trouble signals = pass -> {
+            command.join().toHandle().destroy();
+            return loses(pass);
+        };
+        proxy(":batch", signals, refuses(502), refuses(502), refuses(404));
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var line = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp"));
+        line.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName()));
+        line.addAll(List.of("send", name, "--server=" + address));
+        command.complete(new ProcessBuilder(line).start());
+        try (var stdin = command.join().getOutputStream()) {
+            stdin.write("a\n".getBytes(UTF_8));
+        }
+
+        assertThat(new String(command.join().getErrorStream().readAllBytes(), UTF_8))
+                .containsOnlyOnce("lines 1 to 1 may be stored or not")
+                .doesNotContain("nothing was sent");
+    }
+}

@@ -1,0 +1,38 @@
+package io.raftqueue.server.client.work;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class ChildrenTest {
+    private static Process sleeping(Children children) throws IOException {
+        return children.start(new ProcessBuilder(children.inOwnSession(List.of("sleep", "100"))));
+    }
+
+    /** A worker that runs for months meets each number again. */
+    @Test
+    void theNumberOfACommandThatIsOverBelongsToAnotherProcess() throws IOException {
+        try (var children = new Children()) {
+            Process other = sleeping(children);
+            Process command = sleeping(children);
+            children.ended(other);
+
+            await().atMost(Duration.ofSeconds(30))
+                    .until(
+                            () -> { // it hears nothing before it has its session
+                                children.signal(other, false);
+                                children.signal(command, false);
+                                return !command.isAlive();
+                            });
+
+            assertThat(other.isAlive()).isTrue();
+            other.destroy();
+        }
+    }
+}
