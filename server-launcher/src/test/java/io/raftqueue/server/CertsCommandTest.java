@@ -61,6 +61,19 @@ class CertsCommandTest {
                         text.substring(text.indexOf("-----BEGIN CERTIFICATE")).getBytes()));
     }
 
+    @Test
+    void pemBlocksThatTheCommandDoesNotNeedAreIgnored() throws IOException {
+        assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
+        String encrypted = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n";
+        Files.writeString(file("ca.pem"), encrypted + Files.readString(file("ca.pem")));
+        Files.writeString(file("other.pem"), encrypted + "-----BEGIN CERTIFICATE-----\nAAAA");
+
+        Ended ended = certs("-cluster=shop", "node02=host2");
+
+        assertThat(ended.exitCode()).as(ended.err()).isZero();
+        assertThat(file("node02.pem")).exists();
+    }
+
     private static boolean hasOpenssl() {
         return Stream.of(System.getenv("PATH").split(":")).anyMatch(each -> Files.exists(Path.of(each, "openssl")));
     }

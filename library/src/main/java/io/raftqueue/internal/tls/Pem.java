@@ -2,6 +2,8 @@ package io.raftqueue.internal.tls;
 
 import io.raftqueue.internal.text.AsciiFile;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -23,7 +25,7 @@ import java.util.regex.Pattern;
  *
  * @param file for error messages
  */
-record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certificates) {
+public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certificates) {
     private static final Pattern BLOCK = Pattern.compile(
             "-----BEGIN ([A-Z0-9 ]+)-----(.*?)(?:-----END \\1-----|(?=-----BEGIN )|\\z)", Pattern.DOTALL);
     private static final Pattern END = Pattern.compile("-----END [A-Z0-9 ]+-----\\z");
@@ -46,11 +48,7 @@ record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certificates)
                 throw new IllegalStateException(
                         file + " is cut off: it has a BEGIN " + type + " without its END; copy the file again");
             }
-            try {
-                read(type, block.group(2), keys, certificates);
-            } catch (IllegalArgumentException | GeneralSecurityException e) {
-                throw new IllegalStateException(file + ", " + type + ": " + e.getMessage(), e);
-            }
+            read(file, block, keys, certificates);
         }
         if (keys.isEmpty() && certificates.isEmpty() && !text.isBlank()) {
             throw new IllegalStateException(file
@@ -58,6 +56,32 @@ record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certificates)
                     + " convert it: openssl pkcs12 -nodes -in " + file + " -out node.pem");
         }
         return new Pem(file, keys, certificates);
+    }
+
+    /**
+     * Reads the complete blocks with one label, such as {@code CERTIFICATE}, and ignores the rest of the file. For
+     * callers that have no use for the rest, which may be an encrypted key.
+     *
+     * @throws IllegalStateException if one of these blocks is damaged
+     */
+    public static Pem select(String label, Path file) throws IOException {
+        var keys = new ArrayList<PrivateKey>();
+        var certificates = new ArrayList<X509Certificate>();
+        Matcher block = BLOCK.matcher(AsciiFile.text(Files.readAllBytes(file)));
+        while (block.find()) {
+            if (block.group(1).equals(label) && END.matcher(block.group()).find()) {
+                read(file, block, keys, certificates);
+            }
+        }
+        return new Pem(file, keys, certificates);
+    }
+
+    private static void read(Path file, Matcher block, List<PrivateKey> keys, List<X509Certificate> certificates) {
+        try {
+            read(block.group(1), block.group(2), keys, certificates);
+        } catch (IllegalArgumentException | GeneralSecurityException e) {
+            throw new IllegalStateException(file + ", " + block.group(1) + ": " + e.getMessage(), e);
+        }
     }
 
     private static void read(String type, String body, List<PrivateKey> keys, List<X509Certificate> certificates)

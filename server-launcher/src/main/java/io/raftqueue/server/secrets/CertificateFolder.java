@@ -1,10 +1,12 @@
 package io.raftqueue.server.secrets;
 
+import io.raftqueue.internal.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -58,14 +60,16 @@ public final class CertificateFolder {
             Files.createDirectories(folder);
             Authority created = Authority.create("RaftQueue CA of " + cluster, now);
             // The key first: it is never written again.
-            PrivateFile.write(key, PemText.of(created.key()));
-            PrivateFile.writePublic(certificate, PemText.of(created.certificate()));
+            PrivateFile.write(key, PemWriter.of(created.key()));
+            PrivateFile.writePublic(certificate, PemWriter.of(created.certificate()));
             return new CertificateFolder(folder, cluster, created, true);
         }
         var known = new Authority(
-                PemText.certificate(Files.readString(certificate))
+                firstCertificate(certificate)
                         .orElseThrow(() -> new IllegalStateException(certificate + " has no certificate")),
-                PemText.key(Files.readString(key))
+                Pem.select("PRIVATE KEY", key).keys().stream()
+                        .findFirst()
+                        .filter(ECKey.class::isInstance)
                         .orElseThrow(() -> new IllegalStateException(
                                 key + " is no key as this command writes it (BEGIN PRIVATE KEY): sign with the tools"
                                         + " that made it")));
@@ -102,8 +106,8 @@ public final class CertificateFolder {
     }
 
     /** The certificate that the node has so far. */
-    public Optional<X509Certificate> certificate(String id) throws IOException, GeneralSecurityException {
-        return Files.exists(file(id)) ? PemText.certificate(Files.readString(file(id))) : Optional.empty();
+    public Optional<X509Certificate> certificate(String id) throws IOException {
+        return Files.exists(file(id)) ? firstCertificate(file(id)) : Optional.empty();
     }
 
     /**
@@ -123,7 +127,9 @@ public final class CertificateFolder {
         Authority.Issued issued = authority.issue(member, id, hosts, now);
         PrivateFile.write(
                 file(id),
-                PemText.of(issued.key()) + PemText.of(issued.certificate()) + PemText.of(authority.certificate()));
+                PemWriter.of(issued.key())
+                        + PemWriter.of(issued.certificate())
+                        + PemWriter.of(authority.certificate()));
         return issued.certificate();
     }
 
@@ -135,7 +141,7 @@ public final class CertificateFolder {
                     files.filter(each -> each.toString().endsWith(".pem")).toList()) {
                 String name = String.valueOf(file.getFileName());
                 String id = name.substring(0, name.length() - ".pem".length());
-                Optional<X509Certificate> certificate = PemText.certificate(Files.readString(file));
+                Optional<X509Certificate> certificate = firstCertificate(file);
                 if (certificate.isPresent()
                         && names(certificate.get(), URI_NAME).contains(member(id))) {
                     nodes.put(id, host(certificate.get()));
@@ -143,6 +149,10 @@ public final class CertificateFolder {
             }
         }
         return nodes;
+    }
+
+    private static Optional<X509Certificate> firstCertificate(Path file) throws IOException {
+        return Pem.select("CERTIFICATE", file).certificates().stream().findFirst();
     }
 
     private String member(String id) {

@@ -1,8 +1,7 @@
 package io.raftqueue.server.secrets;
 
-import io.raftqueue.internal.text.AsciiFile;
+import io.raftqueue.internal.tls.Pem;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -22,7 +21,7 @@ public final class Trust {
      * @throws IllegalStateException if it has no certificate
      */
     public static SSLContext in(Path file) throws IOException, GeneralSecurityException {
-        List<X509Certificate> all = PemText.certificates(AsciiFile.text(Files.readAllBytes(file)));
+        List<X509Certificate> all = Pem.select("CERTIFICATE", file).certificates();
         List<X509Certificate> authorities =
                 all.stream().filter(each -> each.getBasicConstraints() >= 0).toList();
         if (all.isEmpty()) {
