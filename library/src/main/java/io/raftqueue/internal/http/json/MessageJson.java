@@ -210,7 +210,11 @@ public final class MessageJson {
         return parts;
     }
 
-    /** @param before how many parts there are before this one */
+    /**
+     * Throws a refusal with 413 if a batch has too many messages.
+     *
+     * @param before how many parts there are before this one
+     */
     public static void checkNumber(int before) {
         if (before == MOST_ELEMENTS) {
             throw Problem.TOO_LARGE.refuse(

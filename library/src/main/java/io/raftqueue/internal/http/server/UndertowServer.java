@@ -81,7 +81,11 @@ public record UndertowServer(
             .set(UndertowOptions.ENABLE_HTTP2, false)
             .getMap();
 
-    /** @param names host names by which browsers may reach it, besides localhost and IP addresses */
+    /**
+     * Starts a server for these protocols.
+     *
+     * @param names host names by which browsers may reach it, besides localhost and IP addresses
+     */
     public static UndertowServer start(
             RaftNode node,
             HostPort listen,

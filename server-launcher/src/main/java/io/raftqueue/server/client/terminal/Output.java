@@ -32,7 +32,11 @@ public final class Output {
         this.json = json;
     }
 
-    /** @param json null to print it unless stdout is a terminal */
+    /**
+     * Returns the output of a command.
+     *
+     * @param json null to print it unless stdout is a terminal
+     */
     public static Output of(CommandLine command, @Nullable Boolean json) {
         return new Output(command.getOut(), json == null ? !isTerminal(1) : json);
     }
@@ -43,7 +47,11 @@ public final class Output {
         return new PrintWriter(new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8)), true);
     }
 
-    /** @param descriptor 0 for stdin, 1 for stdout, 2 for stderr */
+    /**
+     * Whether a standard stream is a terminal.
+     *
+     * @param descriptor 0 for stdin, 1 for stdout, 2 for stderr
+     */
     public static boolean isTerminal(int descriptor) {
         try {
             String file = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))

@@ -24,7 +24,11 @@ public final class Signals {
                 };
     }
 
-    /** @param heard gets the name of the signal, on a thread of its own */
+    /**
+     * Installs a handler for the signals.
+     *
+     * @param heard gets the name of the signal, on a thread of its own
+     */
     public static void hear(Consumer<String> heard) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
