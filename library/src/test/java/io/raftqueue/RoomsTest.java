@@ -55,7 +55,7 @@ class RoomsTest {
                 room(INNER + "heap.."),
                 room(INNER + "queue..", INNER + "text..", INNER + "wire.."),
                 room(INNER + "consensus..", INNER + "wire.."),
-                room(INNER + "log..", INNER + "wire..", INNER + "consensus..", "org.slf4j.."),
+                room(INNER + "log..", INNER + "heap..", INNER + "wire..", INNER + "consensus..", "org.slf4j.."),
                 room(
                         INNER + "net..",
                         INNER + "heap..",

@@ -3,19 +3,19 @@ package io.raftqueue.internal.heap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What all nodes and HTTP servers of this JVM may use of its heap together: three quarters. The rest is for the JVM, for
- * the newest part of the logs, and for what is not counted because it is small. Thread-safe.
+ * What all nodes and HTTP servers of this JVM may use of its heap together: three quarters. The rest is for the JVM and
+ * for the buffers that {@link MemoryLimits} lists outside the budget. Thread-safe.
  */
 public final class HeapBudget {
     private static final HeapBudget OF_THIS_PROCESS =
-            new HeapBudget(Runtime.getRuntime().maxMemory());
+            new HeapBudget(MemoryLimits.ofThisProcess().heap());
 
-    private final long heap;
+    private final MemoryLimits limits;
     private final AtomicLong used = new AtomicLong();
 
     /** @param heap its maximum size in bytes */
     public HeapBudget(long heap) {
-        this.heap = heap;
+        this.limits = new MemoryLimits(heap);
     }
 
     public static HeapBudget ofThisProcess() {
@@ -24,12 +24,16 @@ public final class HeapBudget {
 
     /** The maximum size of the heap, in bytes. */
     public long heap() {
-        return heap;
+        return limits.heap();
+    }
+
+    public MemoryLimits limits() {
+        return limits;
     }
 
     /** How many bytes may still be used. Negative if there are too many already. */
     public long free() {
-        return heap / 4 * 3 - used.get();
+        return limits.budget() - used.get();
     }
 
     /** A part of the budget for one user. */

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The compacted files, oldest first. If several have a message, the newest one counts. */
 final class CompactedFiles {
-    private static final long RECENT_BYTES = 4 << 20;
+    private static final long RECENT_BYTES = MemoryLimits.ofThisProcess().compactedReadCache();
 
     private record Key(CompactedFile file, long ordinal) {}
 

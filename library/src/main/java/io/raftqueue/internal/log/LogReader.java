@@ -1,6 +1,7 @@
 package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.heap.MemoryLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -16,7 +17,7 @@ final class LogReader {
     /** Bytes to read ahead, because the messages of a long backlog are mostly read in order. */
     private static final int READ_AHEAD = 256 << 10;
 
-    private static final long READ_CACHE_BYTES = 4 << 20;
+    private static final long READ_CACHE_BYTES = MemoryLimits.ofThisProcess().logReadCache();
 
     private final LogParts parts;
     /** Number of neighbouring entries that share a lock, so that only one thread reads them from disk. */

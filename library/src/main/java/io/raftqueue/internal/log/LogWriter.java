@@ -1,6 +1,7 @@
 package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -30,7 +31,8 @@ final class LogWriter {
     private static final int BUFFER = 1 << 20;
     private static final int FORCING_BUFFER = 256 << 10;
     /** With this many bytes only in memory, appends wait for the disk. */
-    private static final long MOST_UNWRITTEN_BYTES = 64 << 20;
+    private static final long MOST_UNWRITTEN_BYTES =
+            MemoryLimits.ofThisProcess().unwrittenLog();
 
     private final LogParts parts;
     private final RecordOutput appending;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import java.io.IOException;
 import java.util.concurrent.Semaphore;
 
@@ -13,25 +14,31 @@ public final class FrameMemory {
     /** The longest frame of a sender that is not known to be a member. */
     public static final int MAX_OF_STRANGER = 1 << 20;
 
-    private static final int OF_STRANGERS = 8 << 20;
-
     private final Semaphore ofMembers;
-    private final Semaphore ofStrangers = new Semaphore(OF_STRANGERS);
+    private final Semaphore ofStrangers;
 
-    /** @param bytes memory for members, at least the size of the largest frame */
-    FrameMemory(int bytes) {
-        ofMembers = new Semaphore(bytes, true);
+    /** Larger frames are read one at a time, beside the others: a member that stalls in one must not block all. */
+    private final int maxSharedFrame;
+
+    private final Semaphore oversized = new Semaphore(1, true);
+
+    FrameMemory(int bytesOfMembers, int bytesOfStrangers) {
+        maxSharedFrame = bytesOfMembers / 2;
+        ofMembers = new Semaphore(bytesOfMembers, true);
+        ofStrangers = new Semaphore(bytesOfStrangers);
     }
 
-    /** An eighth of the heap, but at least the size of the largest frame. */
     static FrameMemory ofThisProcess() {
-        long share = Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 8);
-        return new FrameMemory((int) Math.max(Frames.MAX_PAYLOAD, share));
+        MemoryLimits limits = MemoryLimits.ofThisProcess();
+        return new FrameMemory(
+                Math.toIntExact(limits.inboundFrames()), Math.toIntExact(limits.inboundFramesOfNonMembers()));
     }
 
     /** Waits until so many bytes are free. */
     void take(int length, boolean member) throws IOException, InterruptedException {
-        if (member) {
+        if (member && length > maxSharedFrame) {
+            oversized.acquire();
+        } else if (member) {
             ofMembers.acquire(length);
         } else if (!ofStrangers.tryAcquire(length)) {
             throw new IOException("too many senders that are not members send large frames");
@@ -39,6 +46,10 @@ public final class FrameMemory {
     }
 
     void giveBack(int length, boolean member) {
-        (member ? ofMembers : ofStrangers).release(length);
+        if (member && length > maxSharedFrame) {
+            oversized.release();
+        } else {
+            (member ? ofMembers : ofStrangers).release(length);
+        }
     }
 }

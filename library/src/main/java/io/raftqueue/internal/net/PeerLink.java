@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerLink {
     /** Most bytes in the queue. An empty queue accepts one larger frame. */
-    public static final long MAX_QUEUED = 16L << 20;
+    public static final long MAX_QUEUED = MemoryLimits.OUTBOUND_FRAMES;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
     private static final int GATHER = 256 << 10;

@@ -22,6 +22,7 @@ import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -61,7 +62,6 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicatedNode implements RaftNode, NodeInternals {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final int MEMORY_SHARE_FOR_TAKEN = 4;
 
     final NodeOptions options;
     final NodeThreads threads;
@@ -132,7 +132,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     private static long memoryForTaken() {
-        return Runtime.getRuntime().maxMemory() / MEMORY_SHARE_FOR_TAKEN;
+        return MemoryLimits.ofThisProcess().fetchedMessages();
     }
 
     /** Starts a node with these options. */

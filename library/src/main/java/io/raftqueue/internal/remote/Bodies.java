@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.Result;
@@ -17,7 +18,7 @@ final class Bodies {
     /** Many callers may browse at a time, and each of them reads what he saw a little later. */
     private static final int MOST_SEEN = 65_536;
 
-    private static final long MOST_BYTES = 16 << 20;
+    private static final long MOST_BYTES = MemoryLimits.ofThisProcess().browsedBodies();
 
     record Place(long queue, long body) {}
 

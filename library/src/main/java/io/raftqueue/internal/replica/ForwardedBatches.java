@@ -21,7 +21,6 @@ import java.util.UUID;
  */
 final class ForwardedBatches {
     private static final int MAX_EARLY = 1_024;
-    private static final long MOST_BYTES = 64L << 20;
 
     private record Numbered(UUID member, long epoch, long serial) {}
 
@@ -40,7 +39,7 @@ final class ForwardedBatches {
 
     ForwardedBatches(ReplicaCore core) {
         this.core = core;
-        this.mostBytes = Math.min(MOST_BYTES, core.world.heap().heap() / 16);
+        this.mostBytes = core.world.heap().limits().forwardedBatches();
     }
 
     /**

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -34,7 +35,7 @@ final class HeapRoom implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HeapRoom.class);
 
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
-    private final long heap;
+    private final MemoryLimits limits;
     private final HeapShare state;
 
     /** The requests that this node has not answered yet. */
@@ -48,7 +49,7 @@ final class HeapRoom implements AutoCloseable {
     private volatile long keys;
 
     HeapRoom(HeapBudget budget) {
-        this.heap = budget.heap();
+        this.limits = budget.limits();
         this.state = budget.share();
         this.underWay = budget.share();
     }
@@ -81,9 +82,11 @@ final class HeapRoom implements AutoCloseable {
         Command command = given.plain();
         boolean leases = command instanceof DeliveryCommand.Lease;
         // An ack may send, and workers may lease, when others may not send: otherwise full queues would never drain.
-        long most = leases || command instanceof SendingCommand.AckAndSend ? heap / 8 * 5 : heap / 2;
+        long most = leases || command instanceof SendingCommand.AckAndSend
+                ? limits.stateForLeases()
+                : limits.stateForSends();
         boolean full = more > 0 && state.used() + underWay.used() + more > most;
-        if (leases && dead * BYTES_EACH > heap / 4) {
+        if (leases && dead * BYTES_EACH > limits.deadLetters()) {
             return notLeased(dead + " dead letters take a quarter of this node's heap, and each message that is leased"
                     + " may become one; requeue or delete some");
         } else if (leases && full) {

@@ -4,6 +4,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.replica.OpenCall.Stage;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,7 @@ public final class OpenCalls {
     /** The most calls that may wait to begin. */
     static final int MAX_WAITING = 100_000;
 
-    static final long MAX_WAITING_BYTES = 256L << 20;
+    static final long MAX_WAITING_BYTES = MemoryLimits.WAITING_CALLS;
     private static final long ONE_CALL = 1L << 40;
 
     private final String node;

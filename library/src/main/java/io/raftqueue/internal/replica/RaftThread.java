@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.MemoryLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftThread {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long MAX_PEER_BYTES =
-            Math.min(64L << 20, HeapBudget.ofThisProcess().heap() / 16);
+    private static final long MAX_PEER_BYTES = MemoryLimits.ofThisProcess().raftInbox();
 
     private record Work(Runnable task, Runnable whenDropped) {}
 

@@ -7,6 +7,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.DirectoryInUseException;
@@ -165,7 +166,7 @@ final class ReplicaStack {
 
     private static LogOptions logOptions(NodeOptions options) {
         LogOptions usual = LogOptions.defaults();
-        long cache = Math.min(usual.tailCacheBytes(), HeapBudget.ofThisProcess().heap() / 16);
+        long cache = MemoryLimits.ofThisProcess().logTailCache();
         LogOptions defaults = usual.withFsync(options.fsync()).withTailCacheBytes(cache);
         return options.diskWatermarkBytes() < 0 ? defaults : defaults.withWatermark(options.diskWatermarkBytes(), 0.99);
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 public class FrameMemoryTest {
     private static final int MEBI = 1 << 20;
-    private final FrameMemory memory = new FrameMemory(10 * MEBI);
+    private final FrameMemory memory = new FrameMemory(10 * MEBI, 8 * MEBI);
 
     @Test
     void strangersAreRefusedBeyondTheirPartAndMembersHaveTheirs() throws Exception {
@@ -23,7 +23,8 @@ public class FrameMemoryTest {
         assertThatThrownBy(() -> memory.take(MEBI, false)).isInstanceOf(IOException.class);
         memory.giveBack(MEBI, false);
         memory.take(MEBI, false);
-        memory.take(10 * MEBI, true);
+        memory.take(5 * MEBI, true);
+        memory.take(5 * MEBI, true);
         var next = new FutureTask<>(() -> {
             memory.take(MEBI, true);
             return true;
@@ -31,7 +32,22 @@ public class FrameMemoryTest {
         var reader = new Thread(next);
         reader.start();
         await().until(() -> reader.getState() == Thread.State.WAITING);
-        memory.giveBack(10 * MEBI, true);
+        memory.giveBack(5 * MEBI, true);
+        assertThat(next.get()).isTrue();
+    }
+
+    @Test
+    void framesBeyondTheLimitAreReadOneAtATimeAndBlockNoOthers() throws Exception {
+        memory.take(20 * MEBI, true);
+        memory.take(5 * MEBI, true);
+        var next = new FutureTask<>(() -> {
+            memory.take(6 * MEBI, true);
+            return true;
+        });
+        var reader = new Thread(next);
+        reader.start();
+        await().until(() -> reader.getState() == Thread.State.WAITING);
+        memory.giveBack(20 * MEBI, true);
         assertThat(next.get()).isTrue();
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.server;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import java.time.Duration;
 
 /**
@@ -19,7 +20,7 @@ public record Limits(
     public static Limits usual(int bodyBytes) {
         return new Limits(
                 bodyBytes,
-                Math.max(32L << 20, Runtime.getRuntime().maxMemory() / 8),
+                MemoryLimits.ofThisProcess().httpBodies(),
                 16_384,
                 ConnectionLimiter.usualLimit(),
                 Duration.ofSeconds(30),

@@ -1,0 +1,113 @@
+package io.raftqueue.internal.heap;
+
+/**
+ * Every limit on heap usage, in bytes, derived from the maximum heap size.
+ *
+ * <p>Three quarters of the heap are the {@link HeapBudget}, which all nodes and clients of a JVM share. The limits within
+ * it may overlap, because the budget bounds their sum. The limits outside it apply to each node, and for one node they
+ * must fit into the remaining quarter together: {@code MemoryLimitsTest} adds them up. A buffer accepts one item that is
+ * larger than its limit, or that item would never pass.
+ *
+ * <p>Limits of the replicated state, such as the number of keys, are not here: they must be equal on all members.
+ *
+ * @param heap the maximum heap size
+ */
+public record MemoryLimits(long heap) {
+    private static final long MIB = 1 << 20;
+
+    /** Within the budget: the encoded calls that wait on one node or client. */
+    public static final long WAITING_CALLS = 256 * MIB;
+
+    /** Within the budget: the frames that wait for the connection to one peer. */
+    public static final long OUTBOUND_FRAMES = 16 * MIB;
+
+    /** The limits for the heap of this JVM. */
+    public static MemoryLimits ofThisProcess() {
+        return new MemoryLimits(Runtime.getRuntime().maxMemory());
+    }
+
+    /** The size of the {@link HeapBudget}. */
+    public long budget() {
+        return heap / 4 * 3;
+    }
+
+    // Within the budget.
+
+    /** Tracked messages and keys, with the requests in flight. Above it, sends that add to them are refused. */
+    public long stateForSends() {
+        return heap / 2;
+    }
+
+    /** As {@link #stateForSends}, for leases and acks that send. It is higher, so that full queues can drain. */
+    public long stateForLeases() {
+        return heap / 8 * 5;
+    }
+
+    /** Dead letters. Above it nothing is leased, because a leased message may become one. */
+    public long deadLetters() {
+        return heap / 4;
+    }
+
+    /** Messages that were fetched and have not reached their callers. */
+    public long fetchedMessages() {
+        return heap / 4;
+    }
+
+    /** The request bodies in flight on one HTTP server, and as much again for its unread responses. */
+    public long httpBodies() {
+        return Math.max(32 * MIB, heap / 8);
+    }
+
+    // Outside the budget, for each node.
+
+    /** Large frames that are being read from members. */
+    public long inboundFrames() {
+        return share(16, 1_024);
+    }
+
+    /** Large frames that are being read from senders not known to be members. At least one such frame fits. */
+    public long inboundFramesOfNonMembers() {
+        return Math.max(MIB, share(128, 8));
+    }
+
+    /** Messages from peers that wait for the raft thread. */
+    public long raftInbox() {
+        return share(32, 64);
+    }
+
+    /** Batches that wait on the leader. It also stops appending while as many bytes are uncommitted. */
+    public long forwardedBatches() {
+        return share(32, 64);
+    }
+
+    /** The cache of the newest log entries. */
+    public long logTailCache() {
+        return share(32, 32);
+    }
+
+    /** Log entries that are not in a file yet. Checked when a segment is full; above it, appends wait for the disk. */
+    public long unwrittenLog() {
+        return share(32, 64);
+    }
+
+    /** The cache of older log entries. */
+    public long logReadCache() {
+        return share(128, 4);
+    }
+
+    /** The cache of records from compacted files. */
+    public long compactedReadCache() {
+        return share(128, 4);
+    }
+
+    // Outside the budget, for each client.
+
+    /** The cache of message bodies that came with a browse. */
+    public long browsedBodies() {
+        return share(64, 16);
+    }
+
+    private long share(int divisor, long maxMib) {
+        return Math.min(heap / divisor, maxMib * MIB);
+    }
+}
