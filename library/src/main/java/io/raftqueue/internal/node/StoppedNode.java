@@ -9,6 +9,7 @@ import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.BackupRestore;
+import io.raftqueue.internal.replica.DirectorySummary;
 import io.raftqueue.internal.replica.Recovery;
 import io.raftqueue.internal.replica.StoppedReplica;
 import java.io.IOException;
@@ -52,12 +53,19 @@ public final class StoppedNode implements NodeDirectory {
 
     @Override
     public Contents contents() {
-        return Recovery.of(directory).contents();
+        return contents(Recovery.of(directory).contents());
+    }
+
+    private static Contents contents(DirectorySummary found) {
+        List<OtherMember> others = found.others().stream()
+                .map(peer -> new OtherMember(peer.id(), peer.raftAddress(), peer.answer()))
+                .toList();
+        return new Contents(found.id(), found.cluster(), found.lastTerm(), found.lastIndex(), found.messages(), others);
     }
 
     @Override
     public boolean recover(Predicate<Contents> sure) throws InterruptedException {
-        return Recovery.of(directory).run(raftAddress, tls, sure);
+        return Recovery.of(directory).run(raftAddress, tls, found -> sure.test(contents(found)));
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.replica.PublishedStatus.Facts;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether this node accepts a call. Any thread may ask; nothing waits for the raft thread. */
@@ -16,21 +15,15 @@ final class Admission {
         this.core = core;
     }
 
-    /** On the raft thread. */
-    void tick() {
-        core.heap.look(core.state());
-    }
-
     /**
      * Why this member refuses the command now; null when it accepts it.
      *
      * @param command null for a read, which only a removed member refuses
      * @param growth see {@link HeapRoom#growth}
      * @param f what is known of this node
-     * @param board which tells people the rest
      */
     @Nullable
-    RaftQueueException refusal(@Nullable Command command, long growth, Facts f, PublishedStatus board) {
+    RaftQueueException refusal(@Nullable Command command, long growth, Facts f) {
         Configuration configuration = f.configuration();
         if (f.removed() && configuration != null) {
             return Membership.removal(core.world.self().name(), configuration, f.leader());
@@ -43,8 +36,8 @@ final class Admission {
             return noHeap;
         }
         if (f.storageFull() && command.needsDiskSpace()) {
-            return new StorageFullException(
-                    "not stored: " + board.sendsRefused(f) + "; takes go on; free some space there and retry");
+            return new StorageFullException("not stored: "
+                    + f.sendsRefused(core.world.self().name()) + "; takes go on; free some space there and retry");
         }
         if (f.full()) { // its log accepts nothing, and its state does not change
             return core.disk.refusal();

@@ -4,6 +4,7 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.log.MessageRange;
+import io.raftqueue.internal.membership.FormatLevels;
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
 import io.raftqueue.internal.queue.Command;
@@ -31,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * So a resend after a lost message, a failover or a step-down is safe, and one caller's commands keep their order with
  * many batches in flight. A deadline ends only the caller's future, see {@link OpenCalls}.
  *
- * <p>Owned by the raft thread. Its test replaces {@link #open} and {@link #forward}.
+ * <p>Owned by the raft thread.
  */
-class ClientSession {
+final class ClientSession {
     /** The most batches in flight. The state keeps the answers to as many. */
     static final int WINDOW = 8;
     /** The limit for a batch of several commands; a larger command is sent alone. */
@@ -154,7 +155,9 @@ class ClientSession {
         }
     }
 
-    private final ReplicaCore core;
+    private final SessionHost host;
+    private final HeapRoom heap;
+    private final Executor completions;
     private final UUID self;
     private final VersionGate gate;
     private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
@@ -177,28 +180,19 @@ class ClientSession {
     private long epoch;
     private long nextSerial = 1;
 
-    ClientSession(ReplicaCore core, long epoch) {
-        this.core = core;
-        this.self = core.world.self().incarnation();
-        this.gate = new VersionGate(core.membership.formatLevels());
+    /** @param completions completes the futures of a large batch, off the raft thread */
+    ClientSession(SessionHost host, UUID self, long epoch, FormatLevels levels, HeapRoom heap, Executor completions) {
+        this.host = host;
+        this.self = self;
         this.epoch = epoch;
+        this.gate = new VersionGate(levels);
+        this.heap = heap;
+        this.completions = completions;
     }
 
-    /** Whether a leader is known that takes batches of this member. */
+    /** See {@link SessionHost#canForward}. */
     boolean open() {
-        // The state applies nothing of a node that is no member. With a full disk this node would never see the
-        // answer, and a message that was taken would be lost.
-        return core.consensus.leader() != null && core.consensus.member(self) != null && !core.consensus.full();
-    }
-
-    /** Sends the batch to the leader, or proposes it here. It may be lost. */
-    void forward(Forward batch) {
-        UUID leader = core.consensus.leader();
-        if (self.equals(leader)) {
-            core.forwarded.forwarded(self, batch);
-        } else if (leader != null) {
-            core.membership.send(leader, batch);
-        }
+        return host.canForward();
     }
 
     void add(Submission call) {
@@ -227,8 +221,8 @@ class ClientSession {
             batch.sentAt = now;
             gathering.sent(now);
             inFlight.add(batch);
-            core.heap.underWay.add(batch.heap);
-            forward(batch.message);
+            heap.underWay().add(batch.heap);
+            host.forward(batch.message);
         }
     }
 
@@ -277,11 +271,11 @@ class ClientSession {
             waiting.remove();
 
             if (!gate.isSupported(call)) {
-                situation = situation == null ? core.world.events().situation() : situation;
+                situation = situation == null ? host.situation() : situation;
                 call.refuse(VersionGate.refusal(call, situation));
             } else if (full && call.deadline - now < answerTakes + answerTakes / 2) { // some answers take longer
                 // It would be answered too late, and delay those behind it until none is answered in time.
-                situation = situation == null ? core.world.events().situation() : situation;
+                situation = situation == null ? host.situation() : situation;
                 call.refuse(tooLate(call, now, situation));
             } else if (call.begin()) {
                 packed.add(call);
@@ -303,7 +297,7 @@ class ClientSession {
     private Batch numbered(List<Command> commands, List<Submission> packed) {
         long serial = nextSerial++;
         // A renumbered batch may have a higher level: it passed the gate before an older member joined.
-        int level = Math.max(core.membership.formatLevel(), CommandCodec.level(commands));
+        int level = Math.max(host.formatLevel(), CommandCodec.level(commands));
         byte[] batch = CommandCodec.encode(new CommandBatch(level, self, epoch, serial, commands));
         return new Batch(new Forward(epoch, serial, batch), packed);
     }
@@ -317,7 +311,7 @@ class ClientSession {
             answerTakes = 0;
             inFlight.forEach(batch -> {
                 batch.sentAt = now;
-                forward(batch.message);
+                host.forward(batch.message);
             });
         }
     }
@@ -341,7 +335,7 @@ class ClientSession {
         if (now - quietSince >= (QUIET_NANOS + bytes * NANOS_A_BYTE) << quietTimes && open()) {
             quietSince = now;
             quietTimes = Math.min(quietTimes + 1, MOST_DOUBLINGS);
-            forward(newest.message);
+            host.forward(newest.message);
         }
     }
 
@@ -383,7 +377,7 @@ class ClientSession {
         if (oldest == null) {
             return;
         }
-        if (core.state().lastSerial(self, epoch) + 1 < oldest.serial) {
+        if (host.lastApplied(epoch) + 1 < oldest.serial) {
             renew(epoch, now);
         } else if (expectedSerial >= oldest.serial && open()) {
             if (expectedSerial == missed && now - missedAt < QUIET_NANOS) {
@@ -391,7 +385,9 @@ class ClientSession {
             }
             missed = expectedSerial;
             missedAt = now;
-            inFlight.stream().filter(batch -> batch.serial >= expectedSerial).forEach(batch -> forward(batch.message));
+            inFlight.stream()
+                    .filter(batch -> batch.serial >= expectedSerial)
+                    .forEach(batch -> host.forward(batch.message));
         }
     }
 
@@ -429,19 +425,18 @@ class ClientSession {
     void applied(long serial, @Nullable List<Result> results) {
         answered = true;
         if (!inFlight.isEmpty()) {
-            gathering.answered(pending(), inFlight.element().sentAt, core.now());
+            gathering.answered(pending(), inFlight.element().sentAt, host.now());
         }
         while (!inFlight.isEmpty() && inFlight.element().serial <= serial) {
             Batch batch = inFlight.remove();
-            core.heap.applied(batch.heap);
+            heap.applied(batch.heap);
             if (batch.serial < serial || results == null) {
                 // Only after installing a snapshot that no longer has the answers to this batch.
                 lost(batch.submissions, "its answer was not kept");
             } else {
                 answeredSentAt = batch.sentAt;
-                long now = core.world.nanoTime().getAsLong();
-                core.commitLatency.record(now - batch.submissions.get(0).since, now);
-                Executor where = results.size() <= COMPLETE_INLINE ? Runnable::run : core.world.completions();
+                host.committed(batch.submissions.get(0).since);
+                Executor where = results.size() <= COMPLETE_INLINE ? Runnable::run : completions;
                 where.execute(() -> complete(batch.submissions, results));
             }
         }
@@ -465,7 +460,7 @@ class ClientSession {
             return;
         }
         inFlight.remove();
-        core.heap.applied(batch.heap);
+        heap.applied(batch.heap);
         List<Submission> unread = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             Submission s = batch.submissions.get(i);
@@ -511,7 +506,7 @@ class ClientSession {
             return;
         }
         String text = "outcome unknown: it was submitted, but " + why + "; it may have been applied, or may still be ("
-                + core.world.events().situation() + ")";
+                + host.situation() + ")";
         for (Submission s : submissions) {
             s.caller.completeExceptionally(new OutcomeUnknownException(text));
             s.completeLate(null);
@@ -525,7 +520,7 @@ class ClientSession {
     private List<Batch> endInFlight() {
         List<Batch> ended = List.copyOf(inFlight);
         inFlight.clear();
-        ended.forEach(batch -> core.heap.applied(batch.heap));
+        ended.forEach(batch -> heap.applied(batch.heap));
         return ended;
     }
 

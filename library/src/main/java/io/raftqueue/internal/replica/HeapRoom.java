@@ -38,8 +38,7 @@ final class HeapRoom implements AutoCloseable {
     private final MemoryLimits limits;
     private final HeapShare state;
 
-    /** The requests that this node has not answered yet. */
-    final HeapShare underWay;
+    private final HeapShare underWay;
 
     /** What was under way, and may be in the state now. */
     private long applied;
@@ -52,6 +51,11 @@ final class HeapRoom implements AutoCloseable {
         this.limits = budget.limits();
         this.state = budget.share();
         this.underWay = budget.share();
+    }
+
+    /** The requests that this node has not answered yet. */
+    HeapShare underWay() {
+        return underWay;
     }
 
     /**

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that runs a {@link ReplicaCore}. Other threads hand it tasks, which it runs in batches. An exception
+ * The thread that runs a {@link BatchProcessor}. Other threads hand it tasks, which it runs in batches. An exception
  * ends it: the node has then failed, and sends nothing more.
  *
  * <p>While it sleeps, a thread that has read a message may stand in for it, for one batch. That saves each commit two thread
@@ -27,21 +27,6 @@ final class RaftThread {
     private static final long MAX_PEER_BYTES = MemoryLimits.ofThisProcess().raftInbox();
 
     private record Work(Runnable task, Runnable whenDropped) {}
-
-    /** What it runs besides the tasks. */
-    interface Core {
-        void start();
-
-        /** Moves the core's time to the present. Tasks, {@link #tick} and {@link #endOfBatch} use the latest sample. */
-        ClockSample sampleClocks();
-
-        void tick();
-
-        void endOfBatch();
-
-        /** How long to wait for tasks before the next batch. */
-        long idleNanos();
-    }
 
     private final Consumer<Throwable> onFailure;
     private volatile @Nullable Thread thread;
@@ -65,7 +50,7 @@ final class RaftThread {
 
     /** The core while the thread sleeps, and nobody stands in. */
     @GuardedBy("lock")
-    private @Nullable Core idle;
+    private @Nullable BatchProcessor idle;
 
     @GuardedBy("lock")
     private long wakeAt;
@@ -84,7 +69,7 @@ final class RaftThread {
         this.onFailure = onFailure;
     }
 
-    void start(String node, Core core) {
+    void start(String node, BatchProcessor core) {
         Thread raft = DaemonThreads.named("raftqueue-raft-" + node).newThread(() -> run(core));
         thread = raft;
         raft.start();
@@ -138,7 +123,7 @@ final class RaftThread {
      * @param mayStandIn whether the caller has nothing else to do, also if the batch waits for the disk
      */
     void executeForPeer(Runnable task, int bytes, boolean mayStandIn) {
-        Core core;
+        BatchProcessor core;
         lock.lock();
         try {
             while (peerBytes > MAX_PEER_BYTES && !ended) {
@@ -160,7 +145,7 @@ final class RaftThread {
         standIn(core, task);
     }
 
-    private void standIn(Core core, Runnable task) {
+    private void standIn(BatchProcessor core, Runnable task) {
         Throwable failed = null;
         long next = System.nanoTime();
         try {
@@ -183,7 +168,7 @@ final class RaftThread {
         }
     }
 
-    private void run(Core core) {
+    private void run(BatchProcessor core) {
         Iterator<Work> work = Collections.emptyIterator();
         try {
             core.start();
@@ -209,14 +194,14 @@ final class RaftThread {
         }
     }
 
-    private long sampleClocks(Core core) {
+    private long sampleClocks(BatchProcessor core) {
         ClockSample sample = core.sampleClocks();
         stalledSinceTick |= sample.stall() != ClockSample.Stall.NONE;
         return sample.nanos();
     }
 
     /** Returns when the next batch is due, even without tasks. */
-    private long endBatch(Core core) {
+    private long endBatch(BatchProcessor core) {
         // A task may have blocked on the disk. The commands that are proposed next must not lose that time.
         long now = sampleClocks(core);
         if (now - tickedAt >= TICK_NANOS) {
@@ -238,7 +223,7 @@ final class RaftThread {
      *
      * @throws Throwable what the batch of a stand-in has thrown
      */
-    private List<Work> take(Core core, long due) throws Throwable {
+    private List<Work> take(BatchProcessor core, long due) throws Throwable {
         lock.lock();
         try {
             idle = core;

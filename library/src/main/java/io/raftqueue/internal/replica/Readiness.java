@@ -3,9 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
-import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.membership.ClusterIdentity;
-import io.raftqueue.internal.replica.PublishedStatus.Facts;
 import io.raftqueue.internal.text.TimeText;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -20,40 +18,36 @@ import org.jspecify.annotations.Nullable;
  * second, as its callers do. An answer shows that it reached the leader and has applied what was committed then.
  */
 final class Readiness {
-    /** The leader and the disk may be silent for as long as the raft thread before this node counts as not ready. */
-    static final long PATIENCE_MILLIS = StallDetector.UNRESPONSIVE_MILLIS;
+    /** How long the leader or the disk may be silent before this node counts as not ready. */
+    static final long PATIENCE_MILLIS = 3_000;
 
     private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final ReplicaCore core;
+    private final StatusSource source;
     private @Nullable CompletableFuture<Void> question;
     private long askedAt;
     private volatile boolean answered;
     private volatile long answeredAt;
 
-    Readiness(ReplicaCore core) {
-        this.core = core;
+    Readiness(StatusSource source) {
+        this.source = source;
     }
 
     /** On the raft thread. A leader needs no read: it knows whether a majority follows it. */
     void tick(long now) {
         boolean open = question != null && !question.isDone();
-        boolean follows = core.consensus.leader() != null && core.consensus.role() != RaftRole.LEADER;
-        if (!follows || open || (question != null && now - askedAt < ASK_NANOS)) {
+        if (!source.followsLeader() || open || (question != null && now - askedAt < ASK_NANOS)) {
             return;
         }
         CompletableFuture<Void> next = new CompletableFuture<>();
         question = next;
         askedAt = now;
         var unused = next.thenRun(() -> {
-            answeredAt = core.world.nanoTime().getAsLong();
+            answeredAt = source.nanoTime();
             answered = true;
         });
         long deadline = now + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
-        OpenCall<Void> call = OpenCall.read(next, deadline, now);
-        if (core.calls.enter(call)) {
-            core.reads.add(call);
-        }
+        source.probeLeader(next, deadline, now);
     }
 
     private boolean answeredLately(long now) {
@@ -69,11 +63,11 @@ final class Readiness {
     /** Why it cannot serve; null when it can. */
     @Nullable
     String obstacle(Facts f, long now) {
-        long fsyncMillis = core.fsyncLatency.runningMillis(now);
+        long fsyncMillis = source.fsyncLatency().runningMillis(now);
         if (fsyncMillis > PATIENCE_MILLIS) {
             return "the disk does not answer: an fsync has taken " + TimeText.about(fsyncMillis) + " so far";
         }
-        long stallMillis = core.stalls.ongoingStallMillis(now);
+        long stallMillis = source.ongoingStallMillis(now);
         if (stallMillis > 0) {
             return "stands still for " + TimeText.about(stallMillis)
                     + ": the disk does not answer, or the machine has no time for it";
@@ -85,9 +79,9 @@ final class Readiness {
         if (f.leader() == null) {
             return "no leader in term " + f.term() + silentVoters(f) + (f.refusal() == null ? "" : "; " + f.refusal());
         }
-        if (core.membership.isMoving()) {
+        if (source.isMoving()) {
             return "the cluster has not recorded the new address of this node yet, "
-                    + core.world.self().raftAddress() + ": the leader must reach it there";
+                    + source.self().raftAddress() + ": the leader must reach it there";
         }
         if (f.role() == Role.LEADER) {
             return leaderObstacle(f);
@@ -122,11 +116,11 @@ final class Readiness {
     }
 
     private String way(String raftAddress) {
-        String trouble = core.membership.reach().trouble(raftAddress);
+        String trouble = source.connectionProblem(raftAddress);
         return trouble != null
                 ? trouble
                 : "it is reached, but may not reach this node at "
-                        + core.world.self().raftAddress();
+                        + source.self().raftAddress();
     }
 
     private static @Nullable String leaderObstacle(Facts f) {
@@ -144,7 +138,7 @@ final class Readiness {
 
     /** Why it is no voter of a cluster; null when it is. */
     private @Nullable String outside(Facts f) {
-        UUID self = core.world.self().incarnation();
+        UUID self = source.self().incarnation();
         if (f.configuration() == null) {
             return f.refusal() != null ? f.refusal() : "in no cluster yet: waiting to be brought in";
         }

@@ -1,7 +1,5 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.NodeDirectory.Contents;
-import io.raftqueue.NodeDirectory.OtherMember;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
@@ -12,6 +10,7 @@ import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.membership.ClusterIdentity;
 import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
 import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.replica.DirectorySummary.Peer;
 import io.raftqueue.internal.replica.OldMembers.Found;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
@@ -33,7 +32,7 @@ public final class Recovery {
     private final Path directory;
     private final NodeIdentity identity;
     private final Configuration members;
-    private final Contents contents;
+    private final DirectorySummary contents;
 
     private Recovery(Path directory, StoppedReplica replica) {
         this.directory = directory;
@@ -53,7 +52,7 @@ public final class Recovery {
         }
     }
 
-    public Contents contents() {
+    public DirectorySummary contents() {
         return contents;
     }
 
@@ -63,8 +62,8 @@ public final class Recovery {
                 .toList();
     }
 
-    private Contents contents(StoppedReplica replica, Map<String, String> answers) {
-        return new Contents(
+    private DirectorySummary contents(StoppedReplica replica, Map<String, String> answers) {
+        return new DirectorySummary(
                 identity.name(),
                 ClusterIdentity.brief(members.clusterId()),
                 replica.lastTerm(),
@@ -75,9 +74,9 @@ public final class Recovery {
                 others(answers));
     }
 
-    private List<OtherMember> others(Map<String, String> answers) {
+    private List<Peer> others(Map<String, String> answers) {
         return others().stream()
-                .map(each -> new OtherMember(each.id(), each.raftAddress(), answers.get(each.raftAddress())))
+                .map(each -> new Peer(each.id(), each.raftAddress(), answers.get(each.raftAddress())))
                 .toList();
     }
 
@@ -89,7 +88,7 @@ public final class Recovery {
      * @return what {@code sure} said
      * @throws IllegalStateException with the cause and the cure
      */
-    public boolean run(@Nullable String raftAddress, @Nullable Tls tls, Predicate<Contents> sure)
+    public boolean run(@Nullable String raftAddress, @Nullable Tls tls, Predicate<DirectorySummary> sure)
             throws InterruptedException {
         if (identity.begins() || others().isEmpty()) {
             throw new IllegalStateException(identity.name() + " is the only member of its cluster"
@@ -99,7 +98,7 @@ public final class Recovery {
         Map<String, String> answers = new TreeMap<>();
         found.forEach((address, who) -> answers.put(address, describe(who)));
         refuseIfAlive(found);
-        Contents asked = new Contents(
+        DirectorySummary asked = new DirectorySummary(
                 contents.id(),
                 contents.cluster(),
                 contents.lastTerm(),

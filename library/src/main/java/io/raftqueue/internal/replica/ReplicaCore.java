@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An exception from here means that the node must stop: the caller marks it as failed before it sends or answers
  * anything more.
  */
-final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftThread.Core {
+final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchProcessor, PeerInbox {
     /** Creates the consensus. Tests leave out one rule of Raft at a time, to prove that each is needed. */
     interface Rulebook {
         Consensus consensus(
@@ -105,8 +105,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
                 world.events()::situation,
                 this);
         this.heap = new HeapRoom(world.heap());
-        this.calls = new OpenCalls(world.self().name(), heap.underWay);
-        this.session = new ClientSession(this, epoch);
+        this.calls = new OpenCalls(world.self().name(), heap.underWay());
+        this.session = new CoreSessionHost(this).newSession(epoch);
         this.reads = new LinearizableReads(
                 id -> consensus.readIndex(id, now),
                 consensus::cancelRead,
@@ -162,16 +162,40 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, RaftTh
         return sample;
     }
 
-    void receive(Envelope envelope) {
+    @Override
+    public void receive(Envelope envelope) {
         membership.receive(envelope, now);
     }
 
-    /** A second process uses the identity of a data directory. */
-    void refuseSecondProcess(Envelope envelope) {
+    @Override
+    public void refuseSecondProcess(Envelope envelope) {
         membership.refusals().secondProcess(envelope, now);
     }
 
-    void peerLost(UUID peer) {
+    @Override
+    public UUID self() {
+        return world.self().incarnation();
+    }
+
+    @Override
+    public boolean isPeer(UUID server) {
+        return membership.isPeer(server);
+    }
+
+    @Override
+    public @Nullable String idOf(UUID server) {
+        return membership.idOf(server);
+    }
+
+    @Override
+    public void validate(Envelope envelope) {
+        if (envelope.message() instanceof Forward forward) {
+            ForwardedBatches.check(envelope.sender(), forward);
+        }
+    }
+
+    @Override
+    public void peerLost(UUID peer) {
         membership.lost(peer);
         consensus.peerUnreachable(peer, now);
     }

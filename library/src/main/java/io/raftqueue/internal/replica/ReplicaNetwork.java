@@ -35,8 +35,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     /** Which member each of these processes is, so that its loss can be reported. */
     private final ConcurrentMap<Long, UUID> members = new ConcurrentHashMap<>();
 
-    private final DuplicateProcesses live =
-            new DuplicateProcesses(server -> core().membership.isPeer(server));
+    private final DuplicateProcesses live = new DuplicateProcesses(server -> inbox().isPeer(server));
     /** A random number of this process. */
     private final long process = UUID.randomUUID().getLeastSignificantBits();
 
@@ -44,7 +43,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     /** What each caller's certificate says; empty without certificates. */
     private final ConcurrentMap<HostPort, TlsConnection> verified = new ConcurrentHashMap<>();
 
-    private volatile @Nullable ReplicaCore core;
+    private volatile @Nullable PeerInbox inbox;
 
     /**
      * Binds the port, but accepts no connections yet.
@@ -82,26 +81,26 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     }
 
     /** Sets the receiver of all messages, before the connections are opened. */
-    void deliverTo(ReplicaCore receiver) {
-        core = receiver;
+    void deliverTo(PeerInbox receiver) {
+        inbox = receiver;
     }
 
     PeerConnections connections() {
         return connections;
     }
 
-    private ReplicaCore core() {
-        return Objects.requireNonNull(core, "no replica receives yet");
+    private PeerInbox inbox() {
+        return Objects.requireNonNull(inbox, "no replica receives yet");
     }
 
     @Override
     public void send(String raftAddress, Envelope message) {
         UUID to = message.target();
         byte[] frame = PeerCodec.encode(message);
-        String name = tls == null || to == null ? null : core().membership.idOf(to);
+        String name = tls == null || to == null ? null : inbox().idOf(to);
         if (message.message() instanceof PeerMessage.Presence) {
             connections.sendSignOfLife(raftAddress, name, frame);
-        } else if (to == null || core().membership.isPeer(to)) {
+        } else if (to == null || inbox().isPeer(to)) {
             connections.send(raftAddress, name, frame, message.message().isBulk());
         } else {
             connections.answerStranger(raftAddress, frame);
@@ -145,20 +144,18 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         if (by != null) {
             checkSender(envelope, by);
         }
-        if (envelope.message() instanceof PeerMessage.Forward forward) {
-            ForwardedBatches.check(envelope.sender(), forward);
-        }
+        inbox().validate(envelope);
         Verdict verdict = speaks(source, envelope.sender());
         if (verdict == Verdict.HEAR) {
-            thread.executeForPeer(() -> core().receive(envelope), frame.length, atLeisure);
+            thread.executeForPeer(() -> inbox().receive(envelope), frame.length, atLeisure);
         } else if (verdict == Verdict.REFUSE) {
-            thread.executeForPeer(() -> core().refuseSecondProcess(envelope), frame.length, false);
+            thread.executeForPeer(() -> inbox().refuseSecondProcess(envelope), frame.length, false);
         }
     }
 
     /** Nobody speaks in the name of another: neither by id, nor by the number of the other's directory. */
     private void checkSender(Envelope envelope, TlsConnection by) {
-        String known = core().membership.idOf(envelope.sender());
+        String known = inbox().idOf(envelope.sender());
         if (!by.isOf(envelope.senderId()) || (known != null && !known.equals(envelope.senderId()))) {
             throw new IllegalArgumentException("it speaks as " + (known == null ? envelope.senderId() : known)
                     + ", and its certificate is for " + by.owner() + ": give each node its own certificate");
@@ -170,7 +167,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         if (from == null) {
             return Verdict.IGNORE; // its connection has just ended
         }
-        if (sender.equals(core().world.self().incarnation())) {
+        if (sender.equals(inbox().self())) {
             return from == process ? Verdict.IGNORE : Verdict.REFUSE;
         }
         Verdict verdict = live.spoke(sender, from, System.nanoTime());
@@ -197,7 +194,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         UUID peer = members.remove(from);
         if (peer != null && live.ended(peer, from)) {
             LOG.debug("the connection from {} ended", peer);
-            thread.execute(() -> core().peerLost(peer), () -> {});
+            thread.execute(() -> inbox().peerLost(peer), () -> {});
         }
     }
 }

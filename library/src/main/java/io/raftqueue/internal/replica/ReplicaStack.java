@@ -5,7 +5,6 @@ import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.ConsensusOptions;
-import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.jgroups.RaftChannel;
@@ -49,7 +48,7 @@ final class ReplicaStack {
     private final Consumer<Throwable> onFailure;
     private final NioDirectory disk;
     private final DataDirectory directory;
-    private final SegmentedLog log;
+    final SegmentedLog log;
     private final ScheduledExecutorService background;
     /** Creates the log's next segment, which must not wait for a snapshot or a transfer. */
     private final ExecutorService ahead;
@@ -62,8 +61,7 @@ final class ReplicaStack {
     final @Nullable NodeTls tls;
     private final ReplicaNetwork network;
     final RaftChannel channel;
-    final ReplicaCore core;
-    final PublishedStatus published;
+    final ReplicaFacade core;
     /** The files that were in the directory before this node started. */
     private final Set<String> before;
 
@@ -114,7 +112,7 @@ final class ReplicaStack {
                     options.bindAddress(),
                     tls);
             undo.add(network.connections()::close);
-            this.core = new ReplicaCore(new Environment(
+            this.core = new ReplicaFacade(new Environment(
                     new LocalNode(
                             directory.identity(),
                             options.directory().toString(),
@@ -138,9 +136,8 @@ final class ReplicaStack {
                     System::currentTimeMillis,
                     events,
                     HeapBudget.ofThisProcess()));
-            undo.add(core.heap::close);
-            network.deliverTo(core);
-            this.published = new PublishedStatus(core);
+            undo.add(core::releaseHeap);
+            network.deliverTo(core.inbox());
             this.channel = new RaftChannel(directory.identity().name(), node, log, network.connections());
             undo.keep();
         }
@@ -174,6 +171,10 @@ final class ReplicaStack {
     private String raftAddress() {
         String given = options.raftAddress();
         return given.isEmpty() ? StoredConfiguration.raftAddress(log, directory.identity()) : given;
+    }
+
+    String id() {
+        return directory.identity().name();
     }
 
     void connect() {
@@ -224,14 +225,7 @@ final class ReplicaStack {
 
     /** On the raft thread: hands leadership over and completes when nothing is in flight, or at the deadline. */
     void leaveBy(long deadline, CompletableFuture<Void> left) {
-        long now = core.now();
-        if (core.session.idle() && core.consensus.role() == RaftRole.LEADER) {
-            core.membership.reach().handOver(any -> true, now);
-        }
-        boolean leads = core.consensus.role() == RaftRole.LEADER;
-        boolean alone = core.consensus.configuration() == null
-                || core.consensus.configuration().voters().size() < 2;
-        if (now - deadline >= 0 || (core.session.idle() && (!leads || alone))) {
+        if (core.tryToLeave() || System.nanoTime() - deadline >= 0) {
             left.complete(null);
         } else {
             var unused = background.schedule(
@@ -276,14 +270,14 @@ final class ReplicaStack {
                 log) {
             channel.close();
             awaitTeardown(); // the raft thread has ended, perhaps with a failure
-            core.transfers.close();
+            core.closeTransfers();
             endDiskWork();
-            core.wallClock.close();
+            core.saveClock();
             drain(completions);
         } finally {
             closeTls();
             awaitTeardown(); // the log may have failed while it was closing
-            core.heap.close();
+            core.releaseHeap();
         }
         if (options.deleteOnClose()) {
             OwnFiles.delete(options.directory());

@@ -12,16 +12,13 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.lifecycle.Lifecycle;
-import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueFigures;
-import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.ClientSession.Submission;
 import io.raftqueue.internal.text.HostPort;
@@ -31,11 +28,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -50,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A replica on real disks, sockets and threads: a {@link ReplicaCore} in the JGroups stack of {@link ReplicaStack}. */
+/** A replica on real disks, sockets and threads: a {@link ReplicaFacade} in the JGroups stack of {@link ReplicaStack}. */
 final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
     private static final long TICK_MILLIS = 20;
@@ -61,7 +55,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     private final List<NodeListener> listeners;
     final ReplicaStack stack;
-    final ReplicaCore core;
+    final ReplicaFacade core;
     private final PublishedStatus published;
     private final Lifecycle lifecycle;
     private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
@@ -80,12 +74,12 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
                 Uninterruptible.supply("raftqueue-start", () -> ReplicaStack.open(options, this, this, this::fail));
         this.core = stack.core;
         this.options = options;
-        this.published = stack.published;
-        this.lifecycle = published.lifecycle;
+        this.published = core.status();
+        this.lifecycle = published.lifecycle();
         Uninterruptible.run("raftqueue-start", this::connect);
         this.deadlines = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-deadlines-" + id()));
         var unused = deadlines.scheduleWithFixedDelay(
-                () -> stack.endAtAnError(() -> core.calls.tick(System.nanoTime(), this::situation)),
+                () -> stack.endAtAnError(() -> core.calls().tick(System.nanoTime(), this::situation)),
                 TICK_MILLIS,
                 TICK_MILLIS,
                 TimeUnit.MILLISECONDS);
@@ -96,9 +90,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     private void look(NodeStatus status) {
         long now = System.nanoTime();
-        core.clocks.look(status, System.currentTimeMillis(), now);
-        fullQueues.look(status, core.stored.all(), now);
-        deadLetters.look(status, core.stored.all(), now);
+        core.checkClocks(status, System.currentTimeMillis(), now);
+        fullQueues.look(status, core.allFigures(), now);
+        deadLetters.look(status, core.allFigures(), now);
     }
 
     private void connect() {
@@ -112,7 +106,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void start() {
-        stack.raft.start(id(), core);
+        stack.raft.start(id(), core.processor());
     }
 
     @Override
@@ -130,7 +124,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private void awaitFirstStatus() {
         CompletableFuture<Void> known = new CompletableFuture<>();
         Runnable post = () -> {
-            published.post(System.nanoTime(), true);
+            core.publishStatus(System.nanoTime(), true);
             known.complete(null);
         };
         stack.raft.execute(post, () -> known.complete(null));
@@ -139,8 +133,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void batchEnded(long now) {
-        published.post(now, false);
-        String disk = core.disk.news(now);
+        core.publishStatus(now, false);
+        String disk = core.diskNews();
         if (disk != null) {
             tell(l -> l.diskTrouble(disk));
         }
@@ -148,7 +142,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public String id() {
-        return core.world.self().name();
+        return stack.id();
     }
 
     @Override
@@ -158,11 +152,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
-        long growth = HeapRoom.growth(command, core.stored::of);
-        return enter(
-                submission(command, growth, late, deadlineNanos),
-                published.refusal(command, growth),
-                core.session::add);
+        long growth = HeapRoom.growth(command, core::figures);
+        return enter(submission(command, growth, late, deadlineNanos), core.refusal(command, growth), core::submit);
     }
 
     private static Submission submission(
@@ -176,14 +167,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         List<CompletableFuture<Result>> answers = new ArrayList<>(commands.size());
         List<Submission> admitted = new ArrayList<>(commands.size());
         for (Command command : commands) {
-            long growth = HeapRoom.growth(command, core.stored::of);
+            long growth = HeapRoom.growth(command, core::figures);
             Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
             answers.add(call.caller);
-            if (admits(call, published.refusal(command, growth))) {
+            if (admits(call, core.refusal(command, growth))) {
                 admitted.add(call);
             }
         }
-        stack.raft.execute(() -> admitted.forEach(core.session::add), () -> admitted.forEach(this::dropped));
+        stack.raft.execute(() -> admitted.forEach(core::submit), () -> admitted.forEach(this::dropped));
         return answers;
     }
 
@@ -207,7 +198,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         } else if (refusal != null) {
             call.caller.completeExceptionally(refusal);
         } else {
-            return core.calls.enter(call);
+            return core.calls().enter(call);
         }
         return false;
     }
@@ -243,7 +234,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public CompletableFuture<byte[]> state() {
-        return read(() -> core.state().snapshot());
+        return read(core::encodeState);
     }
 
     /** Reads on the raft thread what only that thread may read. */
@@ -259,15 +250,15 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public int formatLevel() {
-        return core.membership.formatLevel();
+        return core.formatLevel();
     }
 
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
                 OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime()),
-                published.refusal(null, 0),
-                core.reads::add);
+                core.refusal(null, 0),
+                core::readBarrier);
     }
 
     @Override
@@ -288,38 +279,27 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public @Nullable QueueFigures figures(String queue) {
-        return core.stored.of(queue);
+        return core.figures(queue);
     }
 
     @Override
     public List<QueueFigures> allFigures() {
-        return core.stored.all();
+        return core.allFigures();
     }
 
     @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
-        return read(() -> {
-            QueueState state = core.state();
-            QueueFigures figures = state.figures(queue);
-            List<StoredMessage> messages = state.messages(queue, states, fromId, limit);
-            Map<UUID, String> members = new HashMap<>();
-            for (StoredMessage message : messages) {
-                if (message.holder() != null) {
-                    members.computeIfAbsent(message.holder(), core.membership::nameOf);
-                }
-            }
-            return new Messages(figures == null ? 0 : figures.uid(), messages, core.wallClock.millis(), members);
-        });
+        return read(() -> core.messages(queue, states, fromId, limit));
     }
 
     @Override
     public long secret() {
-        return core.stored.secret();
+        return core.secret();
     }
 
     @Override
     public MessageBody body(long queueUid, long id) {
-        byte[] stored = core.log.body(queueUid, id);
+        byte[] stored = stack.log.body(queueUid, id);
         if (stored == null) {
             throw new IllegalStateException("the body of message " + id + " is no longer stored on node " + id()
                     + ": it was taken too long ago");
@@ -329,13 +309,13 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public @Nullable MessageBody bodyAtHand(long queueUid, long id) {
-        byte[] stored = core.log.bodyAtHand(queueUid, id);
+        byte[] stored = stack.log.bodyAtHand(queueUid, id);
         return stored == null ? null : MessageCodec.decode(stored);
     }
 
     @Override
     public void wereRead(Result.Taken taken) {
-        core.snapshots.unread.wereRead(taken);
+        core.wereRead(taken);
     }
 
     @Override
@@ -356,7 +336,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public void askToJoin(String raftAddress) {
         HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH);
-        stack.raft.execute(() -> core.membership.askToJoin(raftAddress, core.now()), () -> {});
+        stack.raft.execute(() -> core.askToJoin(raftAddress), () -> {});
     }
 
     @Override
@@ -374,7 +354,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void handOver(String id) {
-        stack.raft.execute(() -> core.membership.reach().handOverTo(id, core.now()), () -> {});
+        stack.raft.execute(() -> core.handOver(id), () -> {});
     }
 
     private CompletableFuture<JoinOutcome> membership(
@@ -386,7 +366,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
                 new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
         return enter(change, null, call -> {
             if (call.begin()) {
-                core.membership.requests().add(kind, id, raftAddress, force, call.caller, deadlineNanos, core.now());
+                core.changeMembership(kind, id, raftAddress, force, call.caller, deadlineNanos);
             }
         });
     }
@@ -395,27 +375,20 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     public CompletableFuture<Void> snapshot() {
         long now = System.nanoTime();
         return enter(OpenCall.read(new CompletableFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
-            if (!call.begin()) {
-                return;
+            if (call.begin()) {
+                core.snapshot(call.caller);
             }
-            var unused = core.snapshots.take().whenComplete((done, e) -> {
-                if (e == null) {
-                    call.caller.complete(null);
-                } else {
-                    call.caller.completeExceptionally(e instanceof NoSpaceException ? core.disk.refusal() : e);
-                }
-            });
         });
     }
 
     @Override
     public void backup(OutputStream to) throws IOException, InterruptedException {
-        new BackupWriting(core, this::ended).write(to);
+        core.backup(to, this::ended);
     }
 
     @Override
     public void roleChanged(Role from, Role to, long term) {
-        published.post(System.nanoTime(), true);
+        core.publishStatus(System.nanoTime(), true);
         stack.channel.roleChanged(to);
         tell(l -> l.roleChanged(from, to, term));
     }
@@ -423,15 +396,15 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public void leaderChanged(@Nullable String leaderId, long term) {
         if (leaderId != null) {
-            published.leaderChanges.incrementAndGet();
+            published.countLeaderChange();
         }
-        published.post(System.nanoTime(), true);
+        core.publishStatus(System.nanoTime(), true);
         tell(l -> l.leaderChanged(leaderId, term));
     }
 
     @Override
     public void membersChanged() {
-        published.post(System.nanoTime(), true);
+        core.publishStatus(System.nanoTime(), true);
         List<MemberStatus> members = published.status().members();
         tell(l -> l.membersChanged(members));
     }
@@ -488,16 +461,13 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         if (!callsEnded.compareAndSet(false, true)) {
             return;
         }
-        core.session.close(this::ended, why);
-        core.reads.close(this::ended);
-        core.membership.requests().close(this::ended);
-        core.snapshots.close(this::ended);
+        core.endCalls(this::ended, why);
         endForCallers();
     }
 
     /** The part of the end that needs nothing of the raft thread, which may still wait for the disk. */
     private void endForCallers() {
-        core.calls.close(this::ended);
+        core.calls().close(this::ended);
         stack.channel.roleChanged(Role.SHUTDOWN);
     }
 

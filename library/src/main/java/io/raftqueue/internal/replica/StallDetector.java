@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  */
 final class StallDetector {
     /** After a stall of this length, the node reports that it is not ready. */
-    static final long UNRESPONSIVE_MILLIS = 3_000;
+    private static final long UNRESPONSIVE_MILLIS = 3_000;
 
     /** Half of the shortest election timeout. */
     private static final long SHORT_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

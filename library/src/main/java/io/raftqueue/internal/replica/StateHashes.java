@@ -19,14 +19,14 @@ final class StateHashes {
     /** The hash of the state after this entry. */
     record StateHash(long index, long hash) {}
 
-    private final ReplicaCore core;
+    private final StatusSource source;
     private volatile StateHash newest = new StateHash(0, 0);
     private long hashedAt;
     private long hashPause = HASH_NANOS;
     private boolean hashing;
 
-    StateHashes(ReplicaCore core) {
-        this.core = core;
+    StateHashes(StatusSource source) {
+        this.source = source;
     }
 
     /** Any thread may call this. */
@@ -36,7 +36,7 @@ final class StateHashes {
 
     /** Once a second while entries are applied, and once after the last one: then all members show the same hash. */
     void tick(long now) {
-        QueueState state = core.state();
+        QueueState state = source.state();
         long index = state.appliedIndex();
         if (hashing || index == newest.index() || now - hashedAt < hashPause) {
             return;
@@ -47,7 +47,7 @@ final class StateHashes {
             return;
         }
         hashing = true;
-        core.snapshots.read(QueueState::hash, (hash, failure) -> {
+        source.hashInBackground((hash, failure) -> {
             hashing = false;
             if (failure != null) {
                 throw new IllegalStateException("cannot hash the state at index " + index, failure);
@@ -58,6 +58,6 @@ final class StateHashes {
 
     private void hashed(long index, long hash) {
         newest = new StateHash(index, hash);
-        hashPause = Math.max(HASH_NANOS, HASH_SHARE * (core.now() - hashedAt));
+        hashPause = Math.max(HASH_NANOS, HASH_SHARE * (source.nanoTime() - hashedAt));
     }
 }

@@ -39,17 +39,17 @@ class ClientSessionTest {
     private final LoneCore node = new LoneCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private final OpenCalls calls = core.calls;
-    private final ClientSession session = new ClientSession(core, ClientSession.epochOf(100, 7)) {
+    private final ClientSession session = new CoreSessionHost(core) {
         @Override
-        boolean open() {
+        public boolean canForward() {
             return open;
         }
 
         @Override
-        void forward(Forward batch) {
+        public void forward(Forward batch) {
             forwarded.add(CommandCodec.decode(batch.batch()));
         }
-    };
+    }.newSession(ClientSession.epochOf(100, 7));
 
     private CompletableFuture<Result> send(String text, long deadline) {
         CompletableFuture<Result> caller = new CompletableFuture<>();

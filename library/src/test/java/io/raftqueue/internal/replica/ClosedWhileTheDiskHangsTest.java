@@ -36,7 +36,7 @@ class ClosedWhileTheDiskHangsTest {
         handle = replica.unwrap(RaftHandle.class, Runnable::run);
         replica.readBarrier(ReplicasFixture.in(Duration.ofMinutes(1))).join();
         var hangs = new CompletableFuture<Void>();
-        replica.core.world.raftThread().accept(() -> {
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
             hangs.complete(null);
             disk.join();
         });
@@ -65,7 +65,7 @@ class ClosedWhileTheDiskHangsTest {
     void aCallThatIsToldNotAppliedNeverBegins() {
         var call = new OpenCall<Void>(
                 new CompletableFuture<>(), ignored -> {}, 0, true, ReplicasFixture.in(Duration.ofMinutes(1)), 0);
-        replica.core.calls.enter(call);
+        replica.core.calls().enter(call);
 
         replica.close(false, PATIENCE);
 

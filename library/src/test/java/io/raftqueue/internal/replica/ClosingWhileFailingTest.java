@@ -75,7 +75,7 @@ class ClosingWhileFailingTest {
                     result -> late.incrementAndGet()));
         }
         CompletableFuture<Void> begun = new CompletableFuture<>();
-        replica.core.world.raftThread().accept(() -> {
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
             begun.complete(null);
             await().pollInterval(Duration.ofMillis(1)).until(ClosingWhileFailingTest::isStopping);
             throw new IllegalStateException("broken while it is being closed");
@@ -123,7 +123,7 @@ class ClosingWhileFailingTest {
         var disk = new CompletableFuture<Void>();
         CompletableFuture<Void> call = replica.readBarrier(ReplicasFixture.in(Duration.ofHours(1)));
         var hangs = new CompletableFuture<Void>();
-        replica.core.world.raftThread().accept(() -> {
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
             hangs.complete(null);
             disk.join();
         });
@@ -165,7 +165,7 @@ class ClosingWhileFailingTest {
                 } while (!call.isCompletedExceptionally());
                 call.handle((done, why) -> heard.add(why.getClass())).join();
             });
-            replica.core.world.raftThread().accept(() -> {
+            CoreProbe.environment(replica.core).raftThread().accept(() -> {
                 throw new IllegalStateException("broken while it is called");
             });
             caller.join();
@@ -179,12 +179,12 @@ class ClosingWhileFailingTest {
     void whoCallsAnEndedNodeForLongHearsWhyAndTakesNoHeap() {
         String address = ReplicasFixture.freeAddresses(1).get(0);
         RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
-        replica.core.world.raftThread().accept(() -> {
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
             throw new IllegalStateException("broken");
         });
         await().until(() -> replica.status().role() == Role.SHUTDOWN);
         assertThat(lastOfMany(replica)).isInstanceOf(NodeFailedException.class);
-        assertThat(replica.core.heap.underWay.used()).isZero();
+        assertThat(CoreProbe.heapUnderWay(replica.core)).isZero();
         replica.crash();
     }
 
@@ -206,7 +206,8 @@ class ClosingWhileFailingTest {
             await().until(asked::hasLeader);
             CompletableFuture<?> join = asked.join(
                     "node04", ReplicasFixture.freeAddresses(1).get(0), ReplicasFixture.in(Duration.ofMinutes(1)));
-            CompletableFuture.runAsync(() -> {}, asked.core.world.raftThread()::accept)
+            CompletableFuture.runAsync(
+                            () -> {}, CoreProbe.environment(asked.core).raftThread()::accept)
                     .join(); // it was sent
             cluster.kill(follower);
             assertThatThrownBy(join::join).hasCauseInstanceOf(OutcomeUnknownException.class);

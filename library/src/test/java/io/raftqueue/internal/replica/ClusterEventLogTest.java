@@ -18,7 +18,7 @@ class ClusterEventLogTest {
     private final LoggedLines lines = new LoggedLines(ClusterEventLog.class);
     private final LoneCore node = new LoneCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-    private final PublishedStatus board = new PublishedStatus(core);
+    private final PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
     private @Nullable String trouble;
     private final ClusterEventLog log =
             new ClusterEventLog("node02", board::status, address -> trouble, status -> {}, () -> node.now);
@@ -73,7 +73,7 @@ class ClusterEventLogTest {
     /** Such as the ways in which the addresses of a host fail, which are tried in turns. It may wait for months. */
     @Test
     void reasonsThatTakeTurnsAreToldOnceAndANewOneAgain() {
-        var other = new PublishedStatus(new LoneCore().start(new Begin.Join("app2:3001")));
+        var other = new PublishedStatus(new CoreStatusSource(new LoneCore().start(new Begin.Join("app2:3001"))));
         var looks = new AtomicInteger();
         try (var both = new ClusterEventLog(
                 "node02",

@@ -83,7 +83,7 @@ class ClusterIdentityTest {
         node.pass(joining, 2_000);
         assertThat(node.status(joining).notReady().toString())
                 .contains("waiting for a member at app1:3001", "join through another one");
-        assertThat(new PublishedStatus(joining).situation())
+        assertThat(new PublishedStatus(new CoreStatusSource(joining)).situation())
                 .as("what its callers are told")
                 .contains("waiting for a member at app1:3001");
     }

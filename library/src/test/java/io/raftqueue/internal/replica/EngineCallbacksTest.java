@@ -84,7 +84,7 @@ class EngineCallbacksTest {
     }
 
     private void onRaftThread(Runnable task) {
-        replica.core.world.raftThread().accept(task);
+        CoreProbe.environment(replica.core).raftThread().accept(task);
     }
 
     private void changes(io.raftqueue.Role from, io.raftqueue.Role to) {

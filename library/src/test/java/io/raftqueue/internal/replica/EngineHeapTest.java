@@ -26,11 +26,11 @@ class EngineHeapTest {
             var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a".repeat(BYTES)));
             byte[] batch = CommandCodec.encode(new CommandBatch(new UUID(7, 7), 1, 1, List.of(send)));
             var disk = new CompletableFuture<Void>();
-            replica.core.world.raftThread().accept(disk::join);
+            CoreProbe.environment(replica.core).raftThread().accept(disk::join);
             try {
                 var unused = replica.unwrap(RaftHandle.class, Runnable::run).setAsync(batch, 0, batch.length);
 
-                assertThat(replica.core.heap.underWay.used()).isGreaterThanOrEqualTo(BYTES);
+                assertThat(CoreProbe.heapUnderWay(replica.core)).isGreaterThanOrEqualTo(BYTES);
             } finally {
                 disk.complete(null);
             }

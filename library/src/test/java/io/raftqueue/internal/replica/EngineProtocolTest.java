@@ -99,7 +99,7 @@ class EngineProtocolTest {
         assertThat(raft.toString()).contains(ID).doesNotContain("commit=0", "leader=null", "term=0");
         await().untilAsserted(() -> assertThat(handle.log().commitIndex())
                 .isEqualTo(handle.commitIndex())
-                .isEqualTo(replica.core.log.lastIndex()));
+                .isEqualTo(replica.stack.log.lastIndex()));
         replica.close();
         assertThat(handle.leader()).as("leader after its end").isNull();
     }

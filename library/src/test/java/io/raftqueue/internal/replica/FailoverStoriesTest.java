@@ -188,11 +188,10 @@ class FailoverStoriesTest {
     void whoWaitsForASnapshotHearsThatTheNodeHasFailed() {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             cluster.send(1, "a").join();
-            ReplicaCore core = cluster.replica(1).core;
+            ReplicaFacade core = cluster.replica(1).core;
             var snapshot = new CompletableFuture<Void>();
-            core.world.raftThread().accept(() -> {
-                var unused =
-                        core.snapshots.take().whenComplete((done, failure) -> snapshot.completeExceptionally(failure));
+            CoreProbe.environment(core).raftThread().accept(() -> {
+                core.snapshot(snapshot);
                 throw new IllegalStateException("broken while another thread encodes the state");
             });
             assertThatThrownBy(() -> snapshot.get(30, TimeUnit.SECONDS)).hasCauseInstanceOf(NodeFailedException.class);
@@ -244,7 +243,7 @@ class FailoverStoriesTest {
             int other = cluster.follower();
             cluster.send(other, "before").join();
             RunningReplica failing = cluster.replica(leader);
-            failing.core.log.close(); // from now on each write is refused
+            failing.stack.log.close(); // from now on each write is refused
 
             List<CompletableFuture<Result>> calls = new ArrayList<>();
             for (int i = 0; i < 50; i++) {
@@ -298,7 +297,7 @@ class FailoverStoriesTest {
     void aNodeWhoseThreadForFsyncLacksMemoryStops() {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RunningReplica replica = cluster.replica(1);
-            replica.core.world.forces().execute(() -> {
+            CoreProbe.environment(replica.core).forces().execute(() -> {
                 throw new OutOfMemoryError("Java heap space");
             });
             await().until(() -> replica.status().failed());
@@ -312,15 +311,17 @@ class FailoverStoriesTest {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RunningReplica replica = cluster.replica(1);
             long now = System.nanoTime();
-            replica.core.calls.enter(OpenCall.read(
-                    new CompletableFuture<Void>() {
-                        @Override
-                        public boolean completeExceptionally(Throwable late) {
-                            throw new OutOfMemoryError("Java heap space");
-                        }
-                    },
-                    now,
-                    now));
+            replica.core
+                    .calls()
+                    .enter(OpenCall.read(
+                            new CompletableFuture<Void>() {
+                                @Override
+                                public boolean completeExceptionally(Throwable late) {
+                                    throw new OutOfMemoryError("Java heap space");
+                                }
+                            },
+                            now,
+                            now));
             await().until(() -> replica.status().failed());
             assertThat(replica.status().notReady()).containsExactly("failed: Java heap space");
         }

@@ -56,7 +56,7 @@ class HeapRoomTest {
         Command half = new SendingCommand.SendEach("q", Collections.nCopies(501, delayed()));
         long growth = HeapRoom.growth(half, state::figures);
         assertThat(isRefused(half)).isFalse();
-        room.underWay.add(growth);
+        room.underWay().add(growth);
         assertThat(isRefused(half)).isTrue();
 
         room.applied(growth);

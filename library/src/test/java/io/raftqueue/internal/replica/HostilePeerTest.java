@@ -121,14 +121,17 @@ class HostilePeerTest {
         try (var replicas = new ReplicasFixture(directory, 3)) {
             int leader = replicas.awaitLeader();
             for (int i = 1; i <= 3; i++) {
-                members.add(replicas.replica(i).core.world.self().incarnation());
+                members.add(
+                        CoreProbe.environment(replicas.replica(i).core).self().incarnation());
                 replicas.send(i, "before").join();
             }
             // Nobody can speak in the name of a member that is heard.
             await().until(() -> IntStream.rangeClosed(1, 3)
                     .allMatch(
                             i -> replicas.replica(i).status().members().stream().allMatch(MemberStatus::reachable)));
-            cluster = replicas.replica(leader).core.membership.cluster().id();
+            cluster = CoreProbe.membership(replicas.replica(leader).core)
+                    .cluster()
+                    .id();
             term = term(replicas, leader);
             for (int sent = 0; sent < MESSAGES; ) {
                 int to = 1 + random.nextInt(3);

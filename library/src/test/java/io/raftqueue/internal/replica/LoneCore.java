@@ -49,10 +49,16 @@ final class LoneCore {
 
     /** A node with nobody around. */
     ReplicaCore start(Begin begin) {
+        ReplicaCore core = new ReplicaCore(environment(begin));
+        core.start();
+        return core;
+    }
+
+    Environment environment(Begin begin) {
         DataDirectory directory = DataDirectory.open(disk, "node02", () -> SELF);
         SegmentedLog log = directory.openLog(
                 LogOptions.defaults().withSegmentBytes(segmentBytes).withWatermark(0, 0), (b, i) -> b, diskWork::add);
-        ReplicaCore core = new ReplicaCore(new Environment(
+        return new Environment(
                 new LocalNode(directory.identity(), "./node02", "app2:3001", "", begin, directory::adoptCluster),
                 ConsensusOptions.defaults(),
                 log,
@@ -83,9 +89,7 @@ final class LoneCore {
                         membersChanged++;
                     }
                 },
-                new HeapBudget(1L << 40)));
-        core.start();
-        return core;
+                new HeapBudget(1L << 40));
     }
 
     void pass(ReplicaCore core, int millis) {
@@ -156,7 +160,7 @@ final class LoneCore {
     }
 
     NodeStatus status(ReplicaCore core) {
-        PublishedStatus board = new PublishedStatus(core);
+        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
         board.post(now, true);
         return board.status();
     }

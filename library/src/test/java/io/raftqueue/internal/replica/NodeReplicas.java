@@ -73,7 +73,7 @@ public final class NodeReplicas implements AutoCloseable {
         delivery.all();
         for (SimulatedMember m : nodes.members) {
             if (m.up) {
-                boards.computeIfAbsent(m, member -> new PublishedStatus(member.core))
+                boards.computeIfAbsent(m, member -> new PublishedStatus(new CoreStatusSource(member.core)))
                         .post(m.now(), false);
             }
         }

@@ -97,7 +97,7 @@ final class OperatorSchedule {
     }
 
     List<String> notReady(SimulatedMember m) {
-        PublishedStatus board = boards.computeIfAbsent(m.core, PublishedStatus::new);
+        PublishedStatus board = boards.computeIfAbsent(m.core, core -> new PublishedStatus(new CoreStatusSource(core)));
         if (SimulatedNodes.runs(m)) {
             board.post(m.now(), true);
             m.dirty = true; // it asks its leader whether it can serve

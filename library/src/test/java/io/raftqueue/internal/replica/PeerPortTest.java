@@ -141,8 +141,9 @@ class PeerPortTest {
     void namesAndAddressesWithoutEndHarmNobody() throws IOException {
         String longest = "x".repeat(65_535);
         try (var cluster = new ReplicasFixture(directory, 1)) {
-            UUID own = cluster.replica(1).core.world.self().incarnation();
-            UUID clusterId = cluster.replica(1).core.membership.cluster().id();
+            UUID own = CoreProbe.environment(cluster.replica(1).core).self().incarnation();
+            UUID clusterId =
+                    CoreProbe.membership(cluster.replica(1).core).cluster().id();
             UUID stranger = new UUID(3, 1);
             String address = "y".repeat(65_000) + ":1";
             List<Envelope> hostile = List.of(
@@ -179,10 +180,12 @@ class PeerPortTest {
     void noMessageOfAStrangerEndsTheTerms() throws IOException {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             long term = term(cluster, cluster.awaitLeader());
-            UUID clusterId = cluster.replica(1).core.membership.cluster().id();
+            UUID clusterId =
+                    CoreProbe.membership(cluster.replica(1).core).cluster().id();
             List<UUID> members = new ArrayList<>();
             for (int i = 1; i <= 3; i++) {
-                members.add(cluster.replica(i).core.world.self().incarnation());
+                members.add(
+                        CoreProbe.environment(cluster.replica(i).core).self().incarnation());
             }
             for (int i = 1; i <= 3; i++) {
                 UUID to = members.get(i - 1);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A thread that stands in for the raft thread must not be told from it. */
 @Timeout(120)
-class RaftThreadTest implements RaftThread.Core {
+class RaftThreadTest implements BatchProcessor {
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final RaftThread raft = new RaftThread(failure::complete);
     private final StallDetector stalls = new StallDetector(

@@ -47,7 +47,7 @@ class ReadinessTest {
     @Test
     void whoHearsALeaderThatAnswersNothingIsNotReady() {
         ReplicaCore core = voter();
-        PublishedStatus board = new PublishedStatus(core);
+        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
         board.post(node.now, true);
         for (int beat = 1; beat < 30; beat++) {
             node.pass(core, 200);
@@ -80,7 +80,7 @@ class ReadinessTest {
     @Test
     void whoLacksWhatTheLeaderHasCommittedIsNotReady() {
         ReplicaCore core = voter();
-        PublishedStatus board = new PublishedStatus(core);
+        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
         board.post(node.now, true);
         node.hears(core, new ReadResponse(1, question(core), 5));
         node.hears(core, new Heartbeat(1, 1, 5, 0));
@@ -101,7 +101,7 @@ class ReadinessTest {
     void aLeaderThatStandsStillSaysSoAndThatItLeadsNoMore() {
         ReplicaCore core = node.start(new Begin.Bootstrap());
         node.pass(core, 2_000);
-        PublishedStatus board = new PublishedStatus(core);
+        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
         board.post(node.now, true);
         assertThat(board.status().ready()).isTrue();
         node.now += 4_000 * LoneCore.MILLI;
@@ -119,7 +119,7 @@ class ReadinessTest {
     void whoseDiskDoesNotAnswerIsNotReady() {
         ReplicaCore core = node.start(new Begin.Bootstrap());
         node.pass(core, 2_000);
-        PublishedStatus board = new PublishedStatus(core);
+        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
         core.fsyncLatency.begin(node.now);
         node.pass(core, 4_000);
         board.post(node.now, true);
@@ -139,7 +139,7 @@ class ReadinessTest {
         term = core.consensus.term();
         node.hears(core, new VoteResponse(term, true));
         node.hears(core, new AppendResponse(term, 3, 3));
-        PublishedStatus board = new PublishedStatus(core);
+        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
         board.post(node.now, true);
         assertThat(board.status().ready()).isTrue();
 

@@ -104,7 +104,7 @@ class RemovalStoriesTest {
     void whoAnswersTheLeaderNothingIsNotReachable() {
         SimulatedMember leader = story.leader();
         SimulatedMember deaf = story.followers().get(0);
-        var board = new PublishedStatus(leader.core);
+        var board = new PublishedStatus(new CoreStatusSource(leader.core));
         story.network = (to, message) -> to != deaf;
         story.passes(5);
         board.post(leader.now(), true);

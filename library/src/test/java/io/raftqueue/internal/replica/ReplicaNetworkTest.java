@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Timeout;
 
 /** When a member counts as lost, which starts an election at once if it leads. */
 @Timeout(60)
-class ReplicaNetworkTest implements RaftThread.Core {
+class ReplicaNetworkTest implements BatchProcessor {
     private static final long PROCESS = 77;
 
-    private final ReplicaCore core = new LoneCore().start(new Begin.Join("app1:3001"));
+    private final ReplicaFacade core = new ReplicaFacade(new LoneCore().environment(new Begin.Join("app1:3001")));
     private final RaftThread raft = new RaftThread(failure -> {});
 
     /** As when a plain connection gives way to one with TLS. */
@@ -30,7 +30,7 @@ class ReplicaNetworkTest implements RaftThread.Core {
         var network = new ReplicaNetwork(raft, new HostPort("localhost", FreePorts.one()), null, null);
         var plain = new HostPort("app1", 40_001);
         var secure = new HostPort("app1", 40_002);
-        network.deliverTo(core);
+        network.deliverTo(core.inbox());
         raft.start("node02", this);
         try {
             network.greeted(plain, PROCESS);
@@ -57,16 +57,18 @@ class ReplicaNetworkTest implements RaftThread.Core {
     }
 
     private UUID leader() {
-        return CompletableFuture.supplyAsync(core.consensus::leader, task -> raft.execute(task, task))
+        return CompletableFuture.supplyAsync(() -> CoreProbe.leader(core), task -> raft.execute(task, task))
                 .join();
     }
 
     @Override
-    public void start() {}
+    public void start() {
+        core.processor().start();
+    }
 
     @Override
     public ClockSample sampleClocks() {
-        return core.sampleClocks();
+        return core.processor().sampleClocks();
     }
 
     @Override

@@ -90,6 +90,10 @@ final class ReplicasFixture implements AutoCloseable {
         return found;
     }
 
+    static ReplicaFacade facade(Replica replica) {
+        return ((RunningReplica) replica).core;
+    }
+
     int port(int i) {
         return Integer.parseInt(members.get(i - 1).substring(members.get(i - 1).lastIndexOf(':') + 1));
     }

@@ -50,7 +50,7 @@ class SlowElectionTest {
             var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), DELAY.toMillis(), -1);
             sentAt = System.nanoTime();
             submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)));
-            await().until(() -> replica.core.wallClock.latest() != null);
+            await().until(() -> CoreProbe.clockNote(replica.core) != null);
         }
         try (var replica = start(SLOW)) {
             var take = new Command.Take(ReplicasFixture.QUEUE, 1);

@@ -67,7 +67,7 @@ class SnapshotsOnABusyDiskTest {
         var delayed = new SendingCommand.Sending(body, 1_000_000, -1);
         story.answered(
                 story.submit(node, new SendingCommand.SendEach("default", Collections.nCopies(20_001, delayed)), 20));
-        PublishedStatus board = new PublishedStatus(node.core);
+        PublishedStatus board = new PublishedStatus(new CoreStatusSource(node.core));
         long applied = node.core.state().appliedIndex();
 
         board.post(node.core.now() + TimeUnit.SECONDS.toNanos(1), true);

@@ -64,12 +64,12 @@ class StalledFollowerTest {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
             cluster.kill(cluster.follower());
-            RunningReplica follower = cluster.replica(cluster.follower());
+            Replica follower = cluster.replica(cluster.follower());
             submit(cluster.replica(leader), send(HOUR_MILLIS, -1, "other"));
-            await().until(() -> follower.core.wallClock.latest() != null);
+            await().until(() -> CoreProbe.clockNote(ReplicasFixture.facade(follower)) != null);
             submit(cluster.replica(leader), send(-1, LIFE.toMillis(), ReplicasFixture.QUEUE));
             var disk = new CompletableFuture<Void>();
-            follower.core.world.raftThread().accept(disk::join);
+            CoreProbe.environment(ReplicasFixture.facade(follower)).raftThread().accept(disk::join);
             await().pollDelay(STALL).until(() -> true);
             disk.complete(null);
 

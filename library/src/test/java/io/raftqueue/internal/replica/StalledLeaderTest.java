@@ -47,20 +47,20 @@ class StalledLeaderTest {
         try (var replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
             submit(replica, new Command.Send("other", ReplicasFixture.body("first")))
                     .join();
-            await().until(() -> replica.core.wallClock.latest() != null);
+            await().until(() -> CoreProbe.clockNote(replica.core) != null);
             var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), -1, LIFE.toMillis());
             var send = new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending));
             var disk = new CompletableFuture<Void>();
             var sent = new CompletableFuture<CompletableFuture<?>>();
             // From the raft thread, so that the stall and the send are tasks of one batch.
-            replica.core.world.raftThread().accept(() -> {
-                replica.core.world.raftThread().accept(disk::join);
+            CoreProbe.environment(replica.core).raftThread().accept(() -> {
+                CoreProbe.environment(replica.core).raftThread().accept(disk::join);
                 sent.complete(way.apply(replica, send));
             });
             await().pollDelay(STALL).until(sent::isDone);
             disk.complete(null);
             sent.join().join();
-            await().until(() -> replica.core.stored.of(ReplicasFixture.QUEUE) != null);
+            await().until(() -> replica.figures(ReplicasFixture.QUEUE) != null);
 
             Result taken =
                     submit(replica, new Command.Take(ReplicasFixture.QUEUE, 1)).join();

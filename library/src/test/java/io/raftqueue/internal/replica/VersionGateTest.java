@@ -31,20 +31,20 @@ class VersionGateTest {
     private final List<String> sent = new ArrayList<>();
     private final LoneCore node = new LoneCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-    private final ClientSession session = new ClientSession(core, ClientSession.epochOf(100, 7)) {
+    private final ClientSession session = new CoreSessionHost(core) {
         @Override
-        boolean open() {
+        public boolean canForward() {
             return open;
         }
 
         @Override
-        void forward(Forward batch) {
+        public void forward(Forward batch) {
             CommandCodec.decode(batch.batch()).commands().stream()
                     .map(Command::queue)
                     .filter(name -> !sent.contains(name)) // a batch is resent until it is applied
                     .forEach(sent::add);
         }
-    };
+    }.newSession(ClientSession.epochOf(100, 7));
 
     @BeforeEach
     void joinAMemberOfUnknownLevel() {

@@ -1,0 +1,16 @@
+package io.raftqueue.internal.replica;
+
+/** What the raft thread runs around the tasks of each batch. */
+public interface BatchProcessor {
+    void start();
+
+    /** Moves the core's time to the present. Tasks, {@link #tick} and {@link #endOfBatch} use the latest sample. */
+    ClockSample sampleClocks();
+
+    void tick();
+
+    void endOfBatch();
+
+    /** How long to wait for tasks before the next batch. */
+    long idleNanos();
+}

@@ -1,0 +1,63 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.net.PeerMessage.Forward;
+import java.util.UUID;
+
+/** Connects this member's {@link ClientSession} to the rest of the core. */
+class CoreSessionHost implements SessionHost {
+    private final ReplicaCore core;
+    private final UUID self;
+
+    CoreSessionHost(ReplicaCore core) {
+        this.core = core;
+        this.self = core.world.self().incarnation();
+    }
+
+    ClientSession newSession(long epoch) {
+        return new ClientSession(
+                this, self, epoch, core.membership.formatLevels(), core.heap, core.world.completions());
+    }
+
+    @Override
+    public boolean canForward() {
+        // The state applies nothing of a node that is no member. With a full disk this node would never see the
+        // answer, and a message that was taken would be lost.
+        return core.consensus.leader() != null && core.consensus.member(self) != null && !core.consensus.full();
+    }
+
+    @Override
+    public void forward(Forward batch) {
+        UUID leader = core.consensus.leader();
+        if (self.equals(leader)) {
+            core.forwarded.forwarded(self, batch);
+        } else if (leader != null) {
+            core.membership.send(leader, batch);
+        }
+    }
+
+    @Override
+    public long lastApplied(long epoch) {
+        return core.state().lastSerial(self, epoch);
+    }
+
+    @Override
+    public int formatLevel() {
+        return core.membership.formatLevel();
+    }
+
+    @Override
+    public long now() {
+        return core.now();
+    }
+
+    @Override
+    public void committed(long submittedAt) {
+        long now = core.world.nanoTime().getAsLong();
+        core.commitLatency.record(now - submittedAt, now);
+    }
+
+    @Override
+    public String situation() {
+        return core.world.events().situation();
+    }
+}

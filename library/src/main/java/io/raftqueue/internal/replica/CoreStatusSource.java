@@ -1,0 +1,181 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.MemberStatus;
+import io.raftqueue.Role;
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Consensus;
+import io.raftqueue.internal.consensus.FollowerStatus;
+import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.membership.LocalNode;
+import io.raftqueue.internal.net.PeerNetwork;
+import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.QueueState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads from the core what the {@link PublishedStatus} shows. */
+final class CoreStatusSource implements StatusSource {
+    private final ReplicaCore core;
+    private long committed;
+    private long committedAt;
+
+    CoreStatusSource(ReplicaCore core) {
+        this.core = core;
+    }
+
+    @Override
+    public Facts facts(long now) {
+        Consensus consensus = core.consensus;
+        SegmentedLog log = core.log;
+        return new Facts(
+                ReplicaCore.role(consensus.role()),
+                consensus.term(),
+                consensus.leader(),
+                core.consensus.commitIndex(),
+                core.state().appliedIndex(),
+                log.lastIndex(),
+                log.termAt(log.lastIndex()),
+                core.membership.cluster().id(),
+                consensus.configuration(),
+                consensus.configurationIndex(),
+                core.ready(),
+                core.membership.cluster().awaitsOlderCluster(),
+                consensus.leaderSilentMillis(now),
+                consensus.knownCommitIndex(),
+                stuckMillis(now),
+                core.session.pending(),
+                core.membership.health().storageFull(consensus.configuration(), consensus.leader(), now),
+                core.membership.health().nearlyFull(consensus.configuration(), now),
+                consensus.full(),
+                core.membership.obstacle(),
+                core.membership.cluster().leaving(),
+                core.membership.cluster().removed(),
+                members(now),
+                core.transfers.sending(),
+                core.transfers.sentBytes());
+    }
+
+    /** How long a leader has had entries to commit and committed none. */
+    private long stuckMillis(long now) {
+        long index = core.consensus.commitIndex();
+        boolean idle = core.consensus.role() != RaftRole.LEADER || index >= core.log.lastIndex();
+        if (idle || index != committed) {
+            committed = index;
+            committedAt = now;
+        }
+        return TimeUnit.NANOSECONDS.toMillis(now - committedAt);
+    }
+
+    private List<MemberStatus> members(long now) {
+        Configuration configuration = core.consensus.configuration();
+        if (configuration == null) {
+            return List.of();
+        }
+        UUID self = core.world.self().incarnation();
+        UUID leader = core.consensus.leader();
+        Map<UUID, FollowerStatus> followers = core.consensus.followers(now).stream()
+                .collect(Collectors.toMap(f -> f.member().incarnation(), f -> f));
+        List<MemberStatus> members = new ArrayList<>();
+        for (Member m : configuration.members()) {
+            boolean isSelf = m.incarnation().equals(self);
+            FollowerStatus follower = followers.get(m.incarnation());
+            long silence = isSelf ? 0 : core.membership.health().silence(m.incarnation(), now);
+            Role role = m.incarnation().equals(leader) ? Role.LEADER : m.voter() ? Role.FOLLOWER : Role.LEARNER;
+            members.add(new MemberStatus(
+                    m.id(),
+                    m.raftAddress(),
+                    m.httpAddress(),
+                    isSelf ? ReplicaCore.role(core.consensus.role()) : role,
+                    m.voter(),
+                    isSelf,
+                    core.membership.reach().reaches(m, now),
+                    follower == null ? -1 : follower.lag(),
+                    silence < 0 ? null : Duration.ofNanos(silence)));
+        }
+        return List.copyOf(members);
+    }
+
+    @Override
+    public boolean followsLeader() {
+        return core.consensus.leader() != null && core.consensus.role() != RaftRole.LEADER;
+    }
+
+    @Override
+    public void probeLeader(CompletableFuture<Void> answer, long deadline, long now) {
+        OpenCall<Void> call = OpenCall.read(answer, deadline, now);
+        if (core.calls.enter(call)) {
+            core.reads.add(call);
+        }
+    }
+
+    @Override
+    public QueueState state() {
+        return core.state();
+    }
+
+    @Override
+    public void hashInBackground(BiConsumer<Long, @Nullable Throwable> done) {
+        core.snapshots.read(QueueState::hash, done);
+    }
+
+    @Override
+    public LocalNode self() {
+        return core.world.self();
+    }
+
+    @Override
+    public PeerNetwork network() {
+        return core.world.network();
+    }
+
+    @Override
+    public long nanoTime() {
+        return core.world.nanoTime().getAsLong();
+    }
+
+    @Override
+    public long ongoingStallMillis(long now) {
+        return core.stalls.ongoingStallMillis(now);
+    }
+
+    @Override
+    public boolean isMoving() {
+        return core.membership.isMoving();
+    }
+
+    @Override
+    public @Nullable String connectionProblem(String raftAddress) {
+        return core.membership.reach().trouble(raftAddress);
+    }
+
+    @Override
+    public List<QueueFigures> queues() {
+        return core.stored.all();
+    }
+
+    @Override
+    public Storage storage() {
+        return new Storage(
+                core.log.snapshotIndex(), core.log.snapshotTerm(), core.log.diskBytes(), core.disk.figures());
+    }
+
+    @Override
+    public LatencyHistogram commitLatency() {
+        return core.commitLatency;
+    }
+
+    @Override
+    public LatencyHistogram fsyncLatency() {
+        return core.fsyncLatency;
+    }
+}

@@ -1,0 +1,34 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.net.PeerMessage.Envelope;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Where the network delivers the messages of other nodes. */
+public interface PeerInbox {
+    /** This node's incarnation. Thread-safe. */
+    UUID self();
+
+    /** Whether that node is a member, or is becoming one. Thread-safe. */
+    boolean isPeer(UUID server);
+
+    /** The id of that member; null if it is not known. Thread-safe. */
+    @Nullable
+    String idOf(UUID server);
+
+    /**
+     * Checks what is too costly to check on the raft thread. Thread-safe.
+     *
+     * @throws IllegalArgumentException if the message must not be passed to {@link #receive}
+     */
+    void validate(Envelope envelope);
+
+    /** On the raft thread. */
+    void receive(Envelope envelope);
+
+    /** The sender is a second process that uses the identity of a data directory. On the raft thread. */
+    void refuseSecondProcess(Envelope envelope);
+
+    /** The last connection from that node has ended. On the raft thread. */
+    void peerLost(UUID peer);
+}

@@ -1,0 +1,31 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.log.ClockNote;
+import io.raftqueue.internal.membership.Membership;
+import java.util.UUID;
+
+/** Lets tests of the runtime reach behind a {@link ReplicaFacade}, to block its threads or to inspect it. */
+public final class CoreProbe {
+    private CoreProbe() {}
+
+    public static Environment environment(ReplicaFacade replica) {
+        return replica.core.world;
+    }
+
+    public static Membership membership(ReplicaFacade replica) {
+        return replica.core.membership;
+    }
+
+    /** On the raft thread. */
+    public static UUID leader(ReplicaFacade replica) {
+        return replica.core.consensus.leader();
+    }
+
+    public static long heapUnderWay(ReplicaFacade replica) {
+        return replica.core.heap.underWay().used();
+    }
+
+    public static ClockNote clockNote(ReplicaFacade replica) {
+        return replica.core.wallClock.latest();
+    }
+}
