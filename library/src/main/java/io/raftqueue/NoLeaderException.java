@@ -1,6 +1,19 @@
 package io.raftqueue;
 
-/** Nothing was applied: there was no leader, or no majority, before the deadline. */
+/**
+ * The call was not applied because the cluster was unavailable to it. A retry is safe. A missing leader is only the most
+ * common cause; the message names the actual one:
+ *
+ * <ul>
+ *   <li>There was no leader, or no majority, before the timeout.
+ *   <li>This node did not get to the call in time: its disk hangs, or it gets no CPU time. Try another node.
+ *   <li>This node was removed from the cluster. Use another node.
+ *   <li>The call needs a feature that a member may not support, because it runs an older release or has not reported its
+ *       version. Upgrade or start that member.
+ *   <li>A {@link RaftQueueClient} reached no server that could serve it.
+ *   <li>{@link QueueProvider#awaitReady} timed out.
+ * </ul>
+ */
 public final class NoLeaderException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 

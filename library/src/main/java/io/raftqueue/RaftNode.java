@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * with a damaged log, a node stops for good: its calls fail with {@link NodeFailedException}, it is not ready, and it
  * tells JMX and its {@link NodeListener}s. Then close it.
  */
-public interface RaftNode extends AutoCloseable {
+public interface RaftNode extends QueueProvider, AutoCloseable {
 
     /** A builder without any setting. */
     static RaftNodeBuilder builder() {
@@ -50,14 +50,17 @@ public interface RaftNode extends AutoCloseable {
      *
      * @param name {@code [A-Za-z0-9._-]{1,128}}
      */
+    @Override
     <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec);
 
     /** As {@link #queue(String, PayloadCodec)}, with JSON by Jackson as payloads. */
+    @Override
     default <T> RaftQueue<T> queue(String name, Class<T> type) {
         return queue(name, PayloadCodec.json(type));
     }
 
     /** The figures of all queues, sorted by name, as this node knows them. Never blocks. */
+    @Override
     List<QueueStats> queues();
 
     /** The figures of one queue, as this node knows them, or null when there is no such queue. Never blocks. */
@@ -148,6 +151,7 @@ public interface RaftNode extends AutoCloseable {
      *
      * @throws NoLeaderException with the reasons, when the node still cannot serve after {@code timeout}
      */
+    @Override
     void awaitReady(Duration timeout) throws InterruptedException;
 
     /**

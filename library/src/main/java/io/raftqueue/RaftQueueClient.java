@@ -26,18 +26,20 @@ import java.util.List;
  * <p>Thread-safe. One client serves a whole program: it has a few connections and threads, however many callers it has. It needs no
  * JGroups on the class path.
  */
-public interface RaftQueueClient extends AutoCloseable {
+public interface RaftQueueClient extends QueueProvider, AutoCloseable {
     /** A builder, which needs to know the servers. */
     static RaftQueueClientBuilder builder() {
         return new RaftQueueClientBuilder();
     }
 
     /** A queue whose payloads are JSON by Jackson. Closing it leaves the client open. */
+    @Override
     default <T> RaftQueue<T> queue(String name, Class<T> type) {
         return queue(name, PayloadCodec.json(type));
     }
 
     /** As {@link #queue(String, Class)}, with another codec. */
+    @Override
     <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec);
 
     /**
@@ -45,6 +47,7 @@ public interface RaftQueueClient extends AutoCloseable {
      *
      * @throws NoLeaderException when no server answered before the deadline
      */
+    @Override
     List<QueueStats> queues();
 
     /**
@@ -53,6 +56,7 @@ public interface RaftQueueClient extends AutoCloseable {
      * @throws NoLeaderException with the reason, when it still does not after {@code timeout}
      * @throws NotAllowedException when the token is not valid
      */
+    @Override
     void awaitReady(Duration timeout) throws InterruptedException;
 
     /**

@@ -1,0 +1,53 @@
+package io.raftqueue;
+
+import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Access to the queues of a cluster: a {@link RaftNode} that is a member of it, or a {@link RaftQueueClient} that connects
+ * to it. Code that only sends and receives should depend on this interface, so that it runs with either.
+ *
+ * <pre>{@code
+ * Worker startShipping(QueueProvider queues) {
+ *     return queues.queue("orders", Order.class).subscribe(8, delivery -> ship(delivery.payload()));
+ * }
+ * }</pre>
+ *
+ * <p>Implementations are thread-safe.
+ *
+ * @since 0.3.0
+ */
+public interface QueueProvider extends AutoCloseable {
+
+    /**
+     * Returns a handle on a queue. The first send creates the queue. Closing the handle leaves this provider open.
+     *
+     * @param name {@code [A-Za-z0-9._-]{1,128}}
+     */
+    <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec);
+
+    /** As {@link #queue(String, PayloadCodec)}, with payloads encoded as JSON by Jackson. */
+    default <T> RaftQueue<T> queue(String name, Class<T> type) {
+        return queue(name, PayloadCodec.json(type));
+    }
+
+    /**
+     * Returns the stats of all visible queues, sorted by name. A node answers from its local state and never blocks. A
+     * client asks a server.
+     *
+     * @throws NoLeaderException on a client, if no server answers before the timeout
+     */
+    List<QueueStats> queues();
+
+    /**
+     * Waits until calls can be served.
+     *
+     * @throws NoLeaderException with the reason, if they still cannot after {@code timeout}
+     */
+    void awaitReady(Duration timeout) throws InterruptedException;
+
+    /** Closes all queues and workers of this provider gracefully, and releases its resources. Idempotent. */
+    @Override
+    void close();
+}
