@@ -4,7 +4,7 @@
 
   <groupId>io.raftqueue</groupId>
   <artifactId>raftqueue-parent</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
 
   <name>RaftQueue</name>
@@ -36,50 +36,42 @@
   </modules>
 
   <properties>
-    <!-- Where the project lives: the one place to change before it is published. -->
+    <!-- The project's URL: the only place to change before publishing. -->
     <project.home>https://github.com/raftqueue/raftqueue</project.home>
 
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
-    <!-- Fixed, so that the same sources give the same bytes. -->
+    <!-- Fixed, for reproducible builds. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- Each kind of build keeps its own classes, so that a quick one never hides what a full one would refuse. -->
-    <classes.directory>${project.build.directory}</classes.directory>
+    <!-- JUnit tags that mvn verify excludes; -Dgroups=campaign runs one of them. CONTRIBUTING.md describes each. -->
+    <excludedGroups>slow,campaign,machine,browser,stock,fuzz,heavy,benchmark</excludedGroups>
 
-    <!-- Groups that mvn verify leaves out; -Dgroups=campaign runs one alone. In .ci/run are slow (ordinary tests that
-         take seconds), campaign (rounds of random faults, load, mutants), machine (cut networks, broken disks, power cuts),
-         stock (the released jgroups-raft beside ours) and fuzz.
-         Only by name run benchmark and heavy (by the clock of a machine that has nothing else to do). -->
-    <excludedGroups>slow,campaign,machine,stock,fuzz,heavy,benchmark</excludedGroups>
-
-    <!-- JVMs that share the test classes. On two cores it is four, because most tests wait for clusters, disks and deadlines
-         longer than they compute. -->
+    <!-- More test JVMs than cores, because most tests spend more time waiting for clusters and disks than computing. -->
     <test.forks>4</test.forks>
-    <!-- The same order on every machine. It ends with short classes, so that no JVM is left alone with a long one. -->
+    <!-- The same order on every machine. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
     <failsafe.runOrder>alphabetical</failsafe.runOrder>
 
-    <!-- In a short test the JVM's second compiler takes half of the processor's time, and gains nothing. It runs in the other
-         parts of .ci/run and in the profile quick, so that campaigns and benchmarks have the JVM that users have. -->
+    <!-- C2 takes half of the CPU time of a short test and gains nothing. Campaigns and benchmarks run with it, as users do. -->
     <argLine>-XX:TieredStopAtLevel=1</argLine>
 
-    <!-- A test that does not end fails after this time, even if it ignores an interrupt, and the threads of its JVM are
-         printed. The seconds are for a JVM that does not ask for its next test class. -->
+    <!-- A test that hangs fails after test.timeout with a thread dump, even if it ignores interrupts. The other two, in
+         seconds, are for a test JVM that hangs between classes. -->
     <test.timeout>5 m</test.timeout>
     <surefire.timeout>1800</surefire.timeout>
     <failsafe.timeout>1800</failsafe.timeout>
 
-    <!-- On a machine that stands still for seconds a test of a live cluster can fail by the clock. Only what fails twice
-         fails the build; what failed once is listed as a flake. -->
-    <surefire.rerunFailingTestsCount>1</surefire.rerunFailingTestsCount>
-    <failsafe.rerunFailingTestsCount>1</failsafe.rerunFailingTestsCount>
+    <!-- 1 only in modules whose tests have RerunPolicy, which lets nothing but a setup timeout run again. -->
+    <test.reruns>0</test.reruns>
+    <surefire.rerunFailingTestsCount>${test.reruns}</surefire.rerunFailingTestsCount>
+    <failsafe.rerunFailingTestsCount>${test.reruns}</failsafe.rerunFailingTestsCount>
 
-    <!-- Failsafe does not look at it by itself: -DskipTests means the process tests too. -->
+    <!-- Failsafe ignores this property by default; here -DskipTests skips the integration tests too. -->
     <skipTests>false</skipTests>
 
-    <!-- What -V and the metrics tell: the version and its commit. -->
+    <!-- Version and commit, as -V and the metrics report them. -->
     <release.name>${project.version}+${buildNumber}</release.name>
 
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
@@ -105,19 +97,17 @@
     <axe.version>4.11.3</axe.version>
 
     <error-prone.version>2.42.0</error-prone.version>
+    <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-    <!-- Else the JVM makes classes for each + between strings when it first runs, which slows every start. -->
+    <!-- Otherwise the JVM generates classes for each string concatenation on first use, which slows startup. -->
     <concatenation>-XDstringConcat=inline</concatenation>
 
     <!-- Lint keys unknown to JDK 17 are added by the profile jdk21. -->
     <lint.newer/>
     <!-- processing: no processor claims our annotations. classfile: annotations missing from libraries. -->
-    <lint.main>-Xlint:all,-processing,-classfile,-try,-serial${lint.newer}</lint.main>
-    <lint.test>-Xlint:all,-processing,-classfile,-try,-serial${lint.newer}</lint.test>
-    <error-prone.main>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</error-prone.main>
-    <error-prone.test>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</error-prone.test>
+    <javac.lint>-Xlint:all,-processing,-classfile,-try,-serial${lint.newer}</javac.lint>
   </properties>
 
   <dependencyManagement>
@@ -161,6 +151,11 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${error-prone-annotations.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -238,8 +233,6 @@
   </dependencyManagement>
 
   <build>
-    <outputDirectory>${classes.directory}/classes</outputDirectory>
-    <testOutputDirectory>${classes.directory}/test-classes</testOutputDirectory>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -315,46 +308,13 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <showDeprecation>true</showDeprecation>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${error-prone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
+            <proc>none</proc>
+            <compilerArgs>
+              <arg>${javac.lint}</arg>
+              <arg>${concatenation}</arg>
+              <arg>-Werror</arg>
+            </compilerArgs>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-compile</id>
-              <configuration>
-                <compilerArgs>
-                  <arg>${lint.main}</arg>
-                  <arg>${concatenation}</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>${error-prone.main}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs>
-                  <arg>${lint.test}</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>${error-prone.test}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -418,7 +378,7 @@
                 </excludes>
               </filter>
               <filter>
-                <!-- Their licence is the same as ours, their logging set-up is not wanted. -->
+                <!-- Same license as ours; their logging configuration must not override ours. -->
                 <artifact>org.jgroups:*</artifact>
                 <excludes>
                   <exclude>LICENSE</exclude>
@@ -500,15 +460,6 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
@@ -525,7 +476,7 @@
     </profile>
 
     <profile>
-      <!-- Whoever names a group wants it. -->
+      <!-- A group that is named explicitly is never excluded. -->
       <id>groups</id>
       <activation>
         <property>
@@ -538,8 +489,8 @@
     </profile>
 
     <profile>
-      <!-- What Maven Central asks for: sources, Javadoc and signatures of each jar. mvn -Prelease deploy uploads them; the
-           token is looked for under the server "central" of the settings, the key by gpg. -->
+      <!-- mvn -Prelease deploy uploads the jars to Maven Central with sources, Javadoc and signatures. It needs a token for
+           the server "central" in settings.xml, and a gpg key. -->
       <id>release</id>
       <build>
         <plugins>
@@ -599,20 +550,78 @@
     </profile>
 
     <profile>
-      <!-- For short loops: javac's own warnings still fail the build; everything else is left out. -->
-      <id>quick</id>
+      <!-- Tests that do not run are not compiled, and their dependencies are not downloaded: see each module's profile "tests". -->
+      <id>no-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>true</value>
+        </property>
+      </activation>
       <properties>
-        <classes.directory>${project.build.directory}/quick</classes.directory>
-        <argLine/>
-        <test.timeout>1 d</test.timeout>
-        <surefire.timeout>0</surefire.timeout>
-        <failsafe.timeout>0</failsafe.timeout>
-        <spotless.check.skip>true</spotless.check.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-        <maven.source.skip>true</maven.source.skip>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+    </profile>
+
+    <profile>
+      <!-- Error Prone on all code and NullAway on the main code. They triple the compile time, so only .ci/run uses them. -->
+      <id>lint</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <proc combine.self="override"/>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${error-prone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+              <executions>
+                <execution>
+                  <id>default-compile</id>
+                  <configuration>
+                    <compilerArgs combine.children="append">
+                      <arg>-XDcompilePolicy=simple</arg>
+                      <arg>--should-stop=ifError=FLOW</arg>
+                      <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+                <execution>
+                  <id>default-testCompile</id>
+                  <configuration>
+                    <compilerArgs combine.children="append">
+                      <arg>-XDcompilePolicy=simple</arg>
+                      <arg>--should-stop=ifError=FLOW</arg>
+                      <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
+                    </compilerArgs>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+
+    <profile>
+      <!-- Runs tests on the classes of an earlier build, so that the parts of .ci/run share one build. -->
+      <id>prebuilt</id>
+      <properties>
         <enforcer.skip>true</enforcer.skip>
-        <surefire.rerunFailingTestsCount>0</surefire.rerunFailingTestsCount>
-        <failsafe.rerunFailingTestsCount>0</failsafe.rerunFailingTestsCount>
+        <maven.buildNumber.skip>true</maven.buildNumber.skip>
+        <maven.main.skip>true</maven.main.skip>
       </properties>
       <build>
         <pluginManagement>
@@ -621,30 +630,15 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <annotationProcessorPaths combine.self="override"/>
-                <proc>none</proc>
+                <skip>true</skip>
               </configuration>
-              <executions>
-                <execution>
-                  <id>default-compile</id>
-                  <configuration>
-                    <compilerArgs combine.self="override">
-                      <arg>${lint.main}</arg>
-                      <arg>${concatenation}</arg>
-                      <arg>-Werror</arg>
-                    </compilerArgs>
-                  </configuration>
-                </execution>
-                <execution>
-                  <id>default-testCompile</id>
-                  <configuration>
-                    <compilerArgs combine.self="override">
-                      <arg>${lint.test}</arg>
-                      <arg>-Werror</arg>
-                    </compilerArgs>
-                  </configuration>
-                </execution>
-              </executions>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-resources-plugin</artifactId>
+              <configuration>
+                <skip>true</skip>
+              </configuration>
             </plugin>
           </plugins>
         </pluginManagement>

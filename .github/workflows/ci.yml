@@ -1,10 +1,15 @@
-# Everything that a change has to pass. The release calls it, too.
+# Everything that a change has to pass. The release and nightly workflows call it too.
 name: CI
 on:
   push:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      parts:
+        description: Parts of .ci/run; all if empty.
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -19,7 +24,7 @@ jobs:
     timeout-minutes: 90
     container:
       image: debian:12
-      # Tests cut networks and break disks of their own.
+      # The tests create network namespaces and loop devices.
       options: --privileged
     steps:
       - name: Install git
@@ -29,4 +34,6 @@ jobs:
           fetch-depth: 0 # earlier releases are built from the history
           persist-credentials: false
       - name: Build and test
-        run: .ci/run
+        run: .ci/run $PARTS
+        env:
+          PARTS: ${{ inputs.parts }}

@@ -1,4 +1,4 @@
-# A tag such as v0.2.0 publishes the library on Maven Central, queue.jar with its checksum as a release here, and an image.
+# A tag such as v0.3.0 publishes the library on Maven Central, queue.jar with its checksum as a release here, and an image.
 #
 # It needs an environment "release" with the secrets CENTRAL_USERNAME and CENTRAL_PASSWORD (a user token of central.sonatype.com),
 # GPG_PRIVATE_KEY and GPG_PASSPHRASE. The library then waits at central.sonatype.com until somebody publishes it there.

@@ -3,6 +3,7 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -48,8 +49,9 @@ class GeneratedClientsTest {
             for (String client : List.of("http.Use", "okhttp.Use")) {
                 succeeds(java, "-cp", classPath, client, http.address());
             }
-            if (run("python3", "-c", "import pydantic, urllib3, dateutil").status() != 0) {
-                System.out.println("left out: the client for Python, which needs pydantic, urllib3 and dateutil");
+            if (!Prerequisites.optional(
+                    run("python3", "-c", "import pydantic, urllib3, dateutil").status() == 0,
+                    "python3 with pydantic 2, urllib3 and dateutil")) {
                 return;
             }
             String made = MADE.resolve("made/python").toString();

@@ -1,13 +1,13 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -56,7 +56,7 @@ class AlertsTest {
                     .redirectErrorStream(true)
                     .start();
         } catch (IOException e) {
-            assumeTrue(false, "promtool is needed to play the failures");
+            Prerequisites.missing("promtool");
             return;
         }
         String said = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

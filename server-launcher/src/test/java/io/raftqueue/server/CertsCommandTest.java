@@ -1,13 +1,13 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.pages.Page;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -121,7 +121,7 @@ class CertsCommandTest {
 
     @Test
     void opensslTrustsThemAsServersAndClients() throws Exception {
-        assumeTrue(hasOpenssl(), "there is no openssl here");
+        Prerequisites.require(hasOpenssl(), "openssl");
         assertThat(certs("-cluster=shop", "node01=queue1.internal,10.0.0.1").exitCode())
                 .isZero();
         String ca = file("ca.pem").toString();
@@ -151,7 +151,7 @@ class CertsCommandTest {
     /** Without queue certs, by the lines of the page. */
     @Test
     void opensslMakesNodesAsThePageSays() throws Exception {
-        assumeTrue(hasOpenssl(), "there is no openssl here");
+        Prerequisites.require(hasOpenssl(), "openssl");
         certs("-cluster=shop", "node01=host1");
         String lines = Page.of("server-launcher/docs/security.md").blocks().stream()
                 .map(Page.Block::text)

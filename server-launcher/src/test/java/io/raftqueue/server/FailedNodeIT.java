@@ -2,8 +2,8 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +23,7 @@ class FailedNodeIT {
                         .formatted(processes.freePort(), processes.freePort()));
         node.awaitLine("node01 is leader of cluster .*");
         node.post("/send", SeedCluster.comment("stored"));
-        assumeTrue(everyWriteFails(node), "prlimit is needed to make writes fail");
+        Prerequisites.require(everyWriteFails(node), "prlimit");
 
         long fails = System.nanoTime();
         int status =

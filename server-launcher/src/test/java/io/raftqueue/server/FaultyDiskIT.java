@@ -2,10 +2,10 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.server.faults.FaultyDisk;
 import io.raftqueue.server.faults.FaultyDisk.Count;
+import io.raftqueue.simulation.Prerequisites;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -45,7 +45,7 @@ class FaultyDiskIT {
     }
 
     private void startCluster() throws Exception {
-        assumeTrue(FaultyDisk.isAvailable(), "a C compiler (cc) and Linux are needed to make a disk misbehave");
+        Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
         cluster = new SeedCluster(processes);
         for (int node = 0; node < 3; node++) {
             FaultyDisk disk = FaultyDisk.below(cluster.directory(node), processes.directory());

@@ -2,11 +2,11 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.internal.log.LogInspector;
 import io.raftqueue.server.client.NodeClient.Answer;
 import io.raftqueue.server.faults.LoopDisk;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ class FullDiskIT {
     }
 
     private void startCluster() throws Exception {
-        assumeTrue(LoopDisk.isAvailable(), "small disks need root, loop devices and python3");
+        Prerequisites.require(LoopDisk.isAvailable(), "root, loop devices and python3");
         cluster = new SeedCluster(processes);
         for (int node = 0; node < 3; node++) {
             Path image = processes.directory().resolve(SeedCluster.id(node) + ".img");

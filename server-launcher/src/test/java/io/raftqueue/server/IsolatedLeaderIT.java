@@ -1,11 +1,11 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.NodeClient.Answer;
 import io.raftqueue.server.faults.NetworkLab;
+import io.raftqueue.simulation.Prerequisites;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -73,7 +73,7 @@ class IsolatedLeaderIT {
     @Test
     void overHttpItAnswersNothing() throws Exception {
         try (var lab = NetworkLab.open(3)) {
-            assumeThat(lab.canCut()).as(lab.describe()).isTrue();
+            Prerequisites.require(lab.canCut(), lab.describe());
             var cluster = new SeedCluster(processes, lab).startAll();
             int leader = cluster.leader();
             assertThat(cluster.node(leader).post("/queues/empty/messages", "x").status())
@@ -147,7 +147,7 @@ class IsolatedLeaderIT {
     @Test
     void throughTheJavaApiItAnswersNothing() throws Exception {
         try (var lab = NetworkLab.open(3)) {
-            assumeThat(lab.canCut()).as(lab.describe()).isTrue();
+            Prerequisites.require(lab.canCut(), lab.describe());
             List<NodeProcess> nodes = new ArrayList<>();
             String members = "n0=%s,n1=%s,n2=%s".formatted(lab.raftAddress(0), lab.raftAddress(1), lab.raftAddress(2));
             for (int i = 0; i < 3; i++) {

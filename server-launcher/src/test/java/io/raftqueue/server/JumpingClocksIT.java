@@ -1,11 +1,11 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.chaos.HttpConnection;
 import io.raftqueue.server.faults.FakeClock;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ class JumpingClocksIT {
 
     @Test
     void whatLastsForATimeEndsNeitherEarlyNorNever() throws Exception {
-        assumeThat(FakeClock.isAvailable()).as("a C compiler").isTrue();
+        Prerequisites.require(FakeClock.isAvailable(), "Linux and a C compiler (cc)");
         cluster = new SeedCluster(processes);
         for (int node = 0; node < 3; node++) {
             clocks.add(FakeClock.in(processes.directory()));

@@ -1,10 +1,10 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.faults.NetworkLab;
+import io.raftqueue.simulation.Prerequisites;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ class PartitionIT {
     @Test
     void theOthersGoOnAndTheHealedOneHoldsEverything() throws Exception {
         try (var lab = NetworkLab.open(3)) {
-            assumeThat(lab.canCut()).as(lab.describe()).isTrue();
+            Prerequisites.require(lab.canCut(), lab.describe());
             var cluster = new SeedCluster(processes, lab).startAll();
             var goingOn = new Timings();
             var healing = new Timings();

@@ -2,9 +2,9 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.server.faults.LoopDisk;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class PowerCutIT {
 
     @Test
     void everyNodeStartsAndNothingAcknowledgedIsLost() throws Exception {
-        assumeTrue(LoopDisk.isAvailable(), "power cuts need root, loop devices and python3");
+        Prerequisites.require(LoopDisk.isAvailable(), "root, loop devices and python3");
         var cluster = new SeedCluster(processes);
         for (int node = 0; node < 3; node++) {
             Path image = processes.directory().resolve(SeedCluster.id(node) + ".img");

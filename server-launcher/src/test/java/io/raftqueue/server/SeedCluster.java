@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.NodeClient.Answer;
 import io.raftqueue.server.faults.NetworkLab;
+import io.raftqueue.simulation.SetupTimeoutException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,10 +98,15 @@ final class SeedCluster {
 
     /** All three at once, as when the README's lines are pasted; returns when all are voters of one cluster. */
     SeedCluster startAll() {
+        boolean restart = nodes[0] != null;
         for (int i = 0; i < 3; i++) {
             start(i);
         }
-        return awaitComplete();
+        if (restart) {
+            return awaitComplete();
+        }
+        SetupTimeoutException.duringSetup(this::awaitComplete);
+        return this;
     }
 
     /** Waits until every running node sees three voters and a leader. */

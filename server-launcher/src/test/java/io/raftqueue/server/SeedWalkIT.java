@@ -2,9 +2,9 @@ package io.raftqueue.server;
 
 import static io.raftqueue.server.SeedCluster.comment;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ class SeedWalkIT {
     }
 
     private static void answerTheCurlLines(SeedCluster cluster) throws Exception {
-        assumeTrue(runs("curl", "--version"), "curl is what the README's lines need");
+        Prerequisites.require(runs("curl", "--version"), "curl");
 
         for (int i = 0; i < 3; i++) {
             String url = "http://" + cluster.httpAddress(i);

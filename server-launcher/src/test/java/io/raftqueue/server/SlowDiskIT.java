@@ -1,9 +1,9 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.server.faults.FaultyDisk;
+import io.raftqueue.simulation.Prerequisites;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ class SlowDiskIT {
     }
 
     private SeedCluster cluster() throws Exception {
-        assumeTrue(FaultyDisk.isAvailable(), "a slow disk needs a C compiler");
+        Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
         var cluster = new SeedCluster(processes);
         for (int node = 0; node < 3; node++) {
             disks.add(FaultyDisk.below(cluster.directory(node), processes.directory()));

@@ -2,7 +2,6 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
@@ -11,6 +10,7 @@ import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
 import io.raftqueue.internal.consensus.RaftMessageCodec;
 import io.raftqueue.server.faults.SystemCalls;
 import io.raftqueue.server.faults.SystemCalls.Call;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -110,7 +110,7 @@ class SystemCallOrderIT {
 
     @Test
     void anEntryIsForcedBeforeTheFollowerAcknowledgesIt() throws Exception {
-        assumeTrue(SystemCalls.isAvailable(), "strace is needed, and the right to use it");
+        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
         var cluster = new SeedCluster(processes).startAll();
         int leader = cluster.leader();
         SystemCalls trace = trace(cluster.node((leader + 1) % 3));
@@ -136,7 +136,7 @@ class SystemCallOrderIT {
 
     @Test
     void termAndVoteAreForcedBeforeTheVoteIsToldOrAskedFor() throws Exception {
-        assumeTrue(SystemCalls.isAvailable(), "strace is needed, and the right to use it");
+        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
         var cluster = new SeedCluster(processes).startAll();
         int leader = cluster.leader();
         List<SystemCalls> both = List.of(trace(cluster.node((leader + 1) % 3)), trace(cluster.node((leader + 2) % 3)));
@@ -185,7 +185,7 @@ class SystemCallOrderIT {
 
     @Test
     void anEntryIsForcedBeforeTheClientsAnswer() throws Exception {
-        assumeTrue(SystemCalls.isAvailable(), "strace is needed, and the right to use it");
+        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
         NodeProcess node = single();
         SystemCalls trace = trace(node);
         for (int i = 0; i < 100; i++) {
@@ -213,7 +213,7 @@ class SystemCallOrderIT {
 
     @Test
     void aSnapshotAndItsNameAreForcedBeforeAnythingOlderGoes() throws Exception {
-        assumeTrue(SystemCalls.isAvailable(), "strace is needed, and the right to use it");
+        Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
         NodeProcess node = single();
         String message = "x".repeat(20_000);
         for (int i = 0; i < 1_500; i++) { // some segments, of which Raft itself keeps the last 1,000 entries

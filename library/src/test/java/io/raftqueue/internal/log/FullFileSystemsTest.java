@@ -1,10 +1,10 @@
 package io.raftqueue.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.log.disk.SmallDisk;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -45,8 +45,7 @@ class FullFileSystemsTest {
         try {
             mounted = SmallDisk.mount(kind, directory, 400);
         } catch (IOException e) {
-            System.out.println("left out: " + kind + " (" + e.getMessage() + ")");
-            abort(e.getMessage());
+            Prerequisites.missing("a mounted " + kind + " file system (" + e.getMessage() + ")");
             return;
         }
         try (SmallDisk disk = mounted) {

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.internal.log.disk.NioDirectory;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -31,7 +31,9 @@ class PowerCutTest {
 
     @Test
     void whatWasDurableIsThereAfterEveryCut(@TempDir Path directory) throws Exception {
-        assumeTrue(Files.exists(Path.of("/dev/loop-control")) && "root".equals(System.getProperty("user.name")));
+        Prerequisites.require(
+                Files.exists(Path.of("/dev/loop-control")) && "root".equals(System.getProperty("user.name")),
+                "root and loop devices");
         Path image = directory.resolve("disk.img");
         Path mount = Files.createDirectory(directory.resolve("mnt"));
         command("truncate", "-s", "600M", image.toString());

@@ -9,6 +9,8 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SetupTimeoutException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,10 +39,15 @@ public final class ClusterFixture implements AutoCloseable {
     /** A cluster with that fixed membership, all started, with a leader. */
     public static ClusterFixture started(Path directory, int nodes) {
         var cluster = new ClusterFixture(directory, nodes);
+        boolean restart = Files.exists(cluster.directory(1));
         for (int i = 1; i <= nodes; i++) {
             cluster.start(i);
         }
-        cluster.awaitLeader();
+        if (restart) {
+            cluster.awaitLeader();
+        } else {
+            SetupTimeoutException.duringSetup(cluster::awaitLeader);
+        }
         return cluster;
     }
 

@@ -2,9 +2,9 @@ package io.raftqueue.internal.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.Tls;
+import io.raftqueue.simulation.Prerequisites;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -119,7 +119,7 @@ class PemFilesTest {
     }
 
     private void openssl(String command) throws Exception {
-        assumeTrue(Files.exists(Path.of("/usr/bin/openssl")), "without openssl its keys are not tried");
+        Prerequisites.require(Files.exists(Path.of("/usr/bin/openssl")), "openssl");
         Process process = new ProcessBuilder(command.split(" "))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)

@@ -7,6 +7,7 @@ import io.raftqueue.server.chaos.FaultKind.Need;
 import io.raftqueue.server.faults.FakeClock;
 import io.raftqueue.server.faults.FaultyDisk;
 import io.raftqueue.server.faults.NetworkLab;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -132,7 +133,7 @@ final class ChaosRun {
     }
 
     private void leaveOut(List<FaultKind> kinds, Need need, boolean possible, String why) {
-        if (!possible) {
+        if (kinds.stream().anyMatch(kind -> kind.need() == need) && !Prerequisites.optional(possible, why)) {
             kinds.removeIf(kind -> {
                 if (kind.need() == need) {
                     skipped.add("LEFT OUT: " + kind + " (" + why + ")");

@@ -1,8 +1,8 @@
 package io.raftqueue.server.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.raftqueue.simulation.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -19,7 +19,7 @@ class FakeClockTest {
 
     @Test
     void theWallClockOfARunningJvmJumpsAndItsMonotonicClockDoesNot() throws Exception {
-        assumeThat(FakeClock.isAvailable()).as("a C compiler").isTrue();
+        Prerequisites.require(FakeClock.isAvailable(), "Linux and a C compiler (cc)");
         FakeClock clock = FakeClock.in(scratch);
         var builder = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

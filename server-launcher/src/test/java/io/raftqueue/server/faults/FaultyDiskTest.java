@@ -1,9 +1,9 @@
 package io.raftqueue.server.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftqueue.server.faults.FaultyDisk.Count;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -33,7 +33,7 @@ class FaultyDiskTest {
 
     @BeforeEach
     void startWriter() throws IOException {
-        assumeTrue(FaultyDisk.isAvailable(), "a C compiler (cc) and Linux are needed to make a disk misbehave");
+        Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
         disk = FaultyDisk.below(scratch.resolve("faulty"), scratch);
         Files.createDirectories(scratch.resolve("faulty"));
         Files.createDirectories(scratch.resolve("faulty-not"));

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  *
  * <pre>{@code
  * try (var lab = NetworkLab.open(3)) {
- *     assumeThat(lab.canCut()).as(lab.describe()).isTrue();
+ *     Prerequisites.require(lab.canCut(), lab.describe());
  *     NodeProcess.start(directory, "-id=node01 -leader " + lab.flags(0), lab.launch(0));
  *     lab.isolate(0);
  *     lab.heal();

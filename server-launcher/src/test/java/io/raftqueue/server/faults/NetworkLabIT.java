@@ -2,11 +2,11 @@ package io.raftqueue.server.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.NodeProcess;
+import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ class NetworkLabIT {
     @Test
     void anIsolatedLeaderIsReplacedAndComesBackAsAFollower() throws Exception {
         try (var lab = NetworkLab.open(3)) {
-            assumeThat(lab.canCut()).as(lab.describe()).isTrue();
+            Prerequisites.require(lab.canCut(), lab.describe());
             start(lab);
             int old = leader();
 
@@ -87,7 +87,7 @@ class NetworkLabIT {
     @Test
     void aCutHasOneDirectionAndEndsWithTheHealing() throws Exception {
         try (var lab = NetworkLab.open(3)) {
-            assumeThat(lab.canCut()).as(lab.describe()).isTrue();
+            Prerequisites.require(lab.canCut(), lab.describe());
             assertThat(arrives(lab, 0, 1)).isTrue();
 
             lab.cut(0, 1);
@@ -119,7 +119,7 @@ class NetworkLabIT {
     @Test
     void nothingStaysBehindEvenIfProcessesStillRun() throws Exception {
         var lab = NetworkLab.open(3);
-        assumeThat(lab.canCut()).as(lab.describe()).isTrue();
+        Prerequisites.require(lab.canCut(), lab.describe());
         String before = Command.run(List.of("ip", "link"));
         start(lab);
         String name = lab.prefix(0).get(3);
