@@ -2,6 +2,7 @@ package io.raftqueue.released;
 
 import java.io.IOException;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -27,7 +28,8 @@ import java.util.stream.Stream;
  * library/src/test/resources/released/COMMIT-api.txt}
  */
 final class PublicApi {
-    private static final Pattern DOCUMENTED = Pattern.compile("io/raftqueue/((codec|http|jmx)/)?[A-Z][^/]*\\.class");
+    private static final Pattern DOCUMENTED =
+            Pattern.compile("io/raftqueue/((codec|http|jmx|testing)/)?[A-Z][^/]*\\.class");
 
     private static final Set<String> OF_ANY_OBJECT = Set.of("equals", "hashCode", "toString");
 
@@ -92,7 +94,7 @@ final class PublicApi {
             lines.add(of + " extends " + above.getName());
         }
         for (Constructor<?> made : type.getConstructors()) {
-            lines.add(of + " new(" + types(made.getParameterTypes()) + ")");
+            lines.add(of + " new(" + types(made.getParameterTypes()) + ")" + checkedExceptions(made));
         }
         for (Field field : type.getFields()) {
             if (field.getDeclaringClass().getName().startsWith("io.raftqueue")) {
@@ -112,8 +114,18 @@ final class PublicApi {
     }
 
     private static String signature(Method method) {
-        return method.getReturnType().getName() + " " + method.getName() + "(" + types(method.getParameterTypes())
-                + ")";
+        return method.getReturnType().getName() + " " + method.getName() + "(" + types(method.getParameterTypes()) + ")"
+                + checkedExceptions(method);
+    }
+
+    /** Part of the signature: adding one breaks callers, and removing one breaks their catch blocks. */
+    private static String checkedExceptions(Executable member) {
+        String checked = Arrays.stream(member.getExceptionTypes())
+                .filter(type -> !RuntimeException.class.isAssignableFrom(type) && !Error.class.isAssignableFrom(type))
+                .map(Class::getName)
+                .sorted()
+                .collect(Collectors.joining(", "));
+        return checked.isEmpty() ? "" : " throws " + checked;
     }
 
     private static String types(Class<?>[] types) {

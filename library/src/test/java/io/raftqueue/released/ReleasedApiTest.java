@@ -42,7 +42,7 @@ class ReleasedApiTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"363b94c", "97e8cd0"})
+    @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
     void whatItOfferedIsThere(String release) throws Exception {
         SortedSet<String> gone = new TreeSet<>(recorded(release));
         gone.removeIf(line -> line.contains(TO_WRITE));
@@ -57,7 +57,7 @@ class ReleasedApiTest {
 
     /** Programs implement the interfaces in their tests. */
     @ParameterizedTest
-    @ValueSource(strings = {"363b94c", "97e8cd0"})
+    @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
     void whatImplementedItsInterfacesStillDoes(String release) throws Exception {
         List<String> before = recorded(release);
         SortedSet<String> added = new TreeSet<>(now());

@@ -8,6 +8,7 @@ import io.raftqueue.KeyReusedException;
 import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.NodeDirectory;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,10 +43,17 @@ class ReleasedDirectoriesTest {
     private Path directory;
 
     private RaftNode open(String recorded) throws Exception {
-        String name = "/released/" + recorded + ".zip";
-        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream(name), name)) {
+        try (InputStream in = resource(recorded + ".zip")) {
             unpack(new ZipInputStream(in));
         }
+        return start();
+    }
+
+    private InputStream resource(String name) {
+        return Objects.requireNonNull(getClass().getResourceAsStream("/released/" + name), name);
+    }
+
+    private RaftNode start() throws InterruptedException {
         RaftNode node = RaftNode.builder()
                 .id("node01")
                 .raftAddress("localhost:" + FreePorts.of(1).get(0))
@@ -147,6 +156,59 @@ class ReleasedDirectoriesTest {
             }
             mailsFrom(node, 1);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2d4fa509-log", "2d4fa509-snapshot"})
+    void theThirdRelease(String recorded) throws Exception {
+        try (RaftNode node = open(recorded)) {
+            assertStateOfTheThirdRelease(node);
+        }
+    }
+
+    @Test
+    void aBackupOfTheThirdRelease() throws Exception {
+        try (InputStream backup = resource("2d4fa509.backup")) {
+            NodeDirectory.at(directory).restore(backup);
+        }
+        try (RaftNode node = start()) {
+            assertStateOfTheThirdRelease(node);
+        }
+    }
+
+    /** Asserts nothing that depends on the date: delays and deduplication windows keep running while a node is down. */
+    private static void assertStateOfTheThirdRelease(RaftNode node) throws InterruptedException {
+        RaftQueue<Order> orders = node.queue("orders", Order.class);
+        QueueStats stats = Objects.requireNonNull(node.queueStats("orders"));
+        assertThat(stats.settings())
+                .isEqualTo(QueueSettings.DEFAULTS
+                        .maxMessages(100)
+                        .maxDeliveries(5)
+                        .deduplicationWindow(Duration.ofDays(7))
+                        .retryDelay(Duration.ZERO)
+                        .lease(Duration.ofSeconds(1)));
+        assertThat(List.of(stats.sent(), stats.taken(), stats.dead())).containsExactly(7L, 1L, 1L);
+        assertThat(Objects.requireNonNull(node.queueStats("paused")).settings().paused())
+                .isTrue();
+
+        MessageStatus<Order> dead = orders.deadLetters().browse(10).get(0);
+        assertThat(dead.message().payload()).isEqualTo(new Order("A-2", 200));
+        assertThat(dead.error()).isEqualTo("no such customer");
+        assertThat(node.queue("reminders", String.class)
+                        .inspect(EnumSet.of(MessageState.DELAYED, MessageState.READY), 0, 10))
+                .extracting(reminder -> reminder.message().payload())
+                .containsExactly("soon");
+
+        try (Delivery<Order> first = lease(orders, 5)) {
+            assertThat(first.message().group()).isEqualTo("c42");
+            first.ack();
+        }
+        List<Message<Order>> found = takeAll(orders);
+        assertThat(ids(found)).containsExactly("A-3", "A-4", "A-6", "A-7");
+        assertThat(found.get(1).key()).isEqualTo("order-4");
+        assertThat(found.get(1).headers()).containsEntry("source", "shop");
+        assertThat(orders.send(new Order("A-8", 800))).isGreaterThan(7);
+        mailsFrom(node, 1);
     }
 
     /** Leases until it has that message, then gives the others back. */

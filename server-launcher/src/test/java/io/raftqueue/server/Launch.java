@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * How a process is started: what is not on its own command line.
@@ -44,6 +45,14 @@ public record Launch(
         return new Launch(prefix, environment, flags, program, door);
     }
 
+    /** With this file as standard input. */
+    public Launch withInput(Path file) {
+        List<String> shell = List.of(
+                "sh", "-c", "exec \"$@\" < \"$0\"", file.toAbsolutePath().toString());
+        return new Launch(
+                Stream.concat(prefix.stream(), shell.stream()).toList(), environment, jvmFlags, program, door);
+    }
+
     /** Another jar. */
     public Launch running(Path jar) {
         return new Launch(prefix, environment, jvmFlags, List.of("-jar", jar.toString()), door);
@@ -51,7 +60,12 @@ public record Launch(
 
     /** A main class of the tests beside the jar's classes, in place of the jar's own. */
     public Launch running(Class<?> main) {
-        String classPath = System.getProperty("queue.jar") + ":" + System.getProperty("java.class.path");
+        return running(main, Path.of(System.getProperty("queue.jar")));
+    }
+
+    /** A main class of the tests, with the library classes of the given jar. */
+    public Launch running(Class<?> main, Path jar) {
+        String classPath = jar + ":" + System.getProperty("java.class.path");
         return new Launch(prefix, environment, jvmFlags, List.of("-cp", classPath, main.getName()), door);
     }
 }

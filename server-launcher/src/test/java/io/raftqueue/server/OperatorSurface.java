@@ -117,6 +117,8 @@ final class OperatorSurface {
             "-tls-mode", "maybe");
 
     private static final Pattern FLAG = Pattern.compile("^ +(-[a-zA-Z-]+), (?:(-[a-z]+), )?(--[a-z-]+).*");
+    private static final Pattern COMPLETION_FUNCTION = Pattern.compile("function _picocli_(\\w+)\\(\\) \\{");
+    private static final Pattern COMPLETION_OPTIONS = Pattern.compile(" *local (?:flag|arg)_opts=\"(.*)\"");
     private static final Pattern SAMPLE = Pattern.compile("([a-z_]+)\\{(.*)} .*");
     private static final Pattern LABEL = Pattern.compile("([a-z]+)=\"(?:[^\"\\\\]|\\\\.)*\"");
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -157,12 +159,35 @@ final class OperatorSurface {
                 }
             }
         }
+        subcommands();
         ended("", Map.of());
         ended("-id=node01 -colour=red", Map.of());
         ended("status localhost:" + FreePorts.one(), Map.of());
         for (String flag : flags) {
             if (WRONG.containsKey(flag)) {
                 ended("-id=node01", Map.of(variable(flag), WRONG.get(flag)));
+            }
+        }
+    }
+
+    /** Subcommands with their options, read from the completion script, which lists them all in one run. */
+    private void subcommands() throws Exception {
+        try (var completion = NodeProcess.start(directory, "completion")) {
+            completion.awaitExit();
+            String command = "";
+            for (String line : completion.out()) {
+                Matcher function = COMPLETION_FUNCTION.matcher(line);
+                Matcher options = COMPLETION_OPTIONS.matcher(line);
+                if (function.matches()) {
+                    command = "command " + function.group(1).replace('_', ' ');
+                    lines.add(command);
+                } else if (options.matches()) {
+                    for (String option : options.group(1).replace("'", "").split(" ", -1)) {
+                        if (!option.isEmpty()) {
+                            lines.add(command + " takes " + option);
+                        }
+                    }
+                }
             }
         }
     }

@@ -34,7 +34,7 @@ class ReleasedServerIT {
     void whatReleasesOfferedIsThere() throws Exception {
         SortedSet<String> now = OperatorSurface.of(processes.directory());
         SortedSet<String> gone = new TreeSet<>();
-        for (String release : List.of("363b94c", "97e8cd0")) {
+        for (String release : List.of("363b94c", "97e8cd0", "2d4fa509")) {
             List<String> recorded = Files.readAllLines(RECORDED.resolve(release + "-server.txt"));
             Set<String> learnt = learntSince(statuses(recorded), statuses(now));
             for (String line : recorded) {
@@ -50,6 +50,28 @@ class ReleasedServerIT {
                         + " was a wrong result that nobody can rely on, add it to CORRECTED with its reason, and to the"
                         + " changes")
                 .isEmpty();
+    }
+
+    @Test
+    void anExportOfAReleaseImportsCompletely() throws Exception {
+        String http = "localhost:" + processes.freePort();
+        NodeProcess node = processes
+                .start("-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http))
+                .awaitLine("node01 is leader of .*");
+
+        NodeProcess importing = processes.start(
+                "import --server=" + http, Launch.plain().withInput(RECORDED.resolve("2d4fa509-export.jsonl")));
+
+        assertThat(importing.awaitExit()).as(importing::toString).isZero();
+        var orders = node.get("/queues/orders/messages?limit=100").json().path("messages");
+        assertThat(orders)
+                .extracting(order -> order.at("/payload/id").asText())
+                .containsExactly("A-3", "A-4", "A-5", "A-6", "A-7");
+        assertThat(orders.findValuesAsText("group")).containsExactly("c42", "c42");
+        assertThat(orders.findValuesAsText("source")).containsExactly("shop");
+        assertThat(List.of("orders", "orders.dead", "mails", "reminders"))
+                .map(queue -> node.get("/queues/" + queue).json().path("sent").asInt())
+                .containsExactly(5, 1, 19, 1);
     }
 
     private static Map<String, Integer> statuses(Collection<String> lines) {

@@ -1,9 +1,7 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -12,7 +10,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Nodes of a released jar are replaced by this one, one after the other, while clients of every node send, take and wait.
- * {@code .ci/releases DIR} builds the released jars; {@code -Dreleases=DIR} says where they are.
  */
 @Tag("campaign")
 class RollingUpgradeIT {
@@ -20,13 +17,12 @@ class RollingUpgradeIT {
     final Processes processes = new Processes();
 
     @ParameterizedTest
-    @ValueSource(strings = {"363b94c", "97e8cd0"})
+    @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
     void nothingIsLostAndAllAnswer(String release) throws Exception {
-        Path jar = Path.of(System.getProperty("releases", "target/releases")).resolve(release + ".jar");
-        assumeTrue(Files.exists(jar), () -> "left out: there is no " + jar + ", which .ci/releases builds");
+        Path jar = ReleasedJars.of(release);
         var cluster = new SeedCluster(processes);
         for (int node = 0; node < 3; node++) {
-            cluster.start(node, jar.toAbsolutePath());
+            cluster.start(node, jar);
         }
         cluster.awaitComplete();
         cluster.send(0, "0"); // makes the queue

@@ -43,6 +43,14 @@ class ReleasedHistoriesTest {
         "5, 14, 60, f190d83b-6f925f0e",
         "5, 21, 4000, b0b48361-c5452f82",
         "5, 22, 4000, 69ad41a5-d436e60c",
+        "6, 1, 5, 28d07d07-1c85ee39",
+        "6, 2, 5, 8555323f-b4936e2a",
+        "6, 3, 5, ad1e8736-e69d6079",
+        "6, 4, 5, c8d54c37-c26e839c",
+        "6, 11, 60, c3b0af07-83d5e151",
+        "6, 12, 60, d08f6be1-c43ced1f",
+        "6, 21, 4000, 415aaf7e-91810378",
+        "6, 22, 4000, 89f20cc5-072e9125",
     })
     void theStateIsThatOfTheRelease(int level, long seed, int size, String marks) {
         assertThat(new History(level, seed, size).play()).isEqualTo(marks);
