@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RoomsTest {
     private static final String API = "io.raftqueue";
     private static final String INNER = "io.raftqueue.internal.";
+    private static final String REPLICA = INNER + "replica";
     private static final String HTTP = INNER + "http";
 
     private static final String[] DETERMINISTIC = {INNER + "wire..", INNER + "queue..", INNER + "consensus.."};
@@ -51,7 +52,7 @@ class RoomsTest {
                 room(INNER + "httpclient..", INNER + "text..", "javax.net.ssl.."),
                 room(INNER + "spi..", API, INNER + "remote..", INNER + "tls.."),
                 room(INNER + "wire.."),
-                room(INNER + "lifecycle.."),
+                room(INNER + "lifecycle..", "org.slf4j.."),
                 room(INNER + "heap.."),
                 room(INNER + "queue..", INNER + "text..", INNER + "wire.."),
                 room(INNER + "consensus..", INNER + "wire.."),
@@ -84,11 +85,31 @@ class RoomsTest {
                         INNER + "net..",
                         "org.jgroups.."),
                 room(
-                        INNER + "replica..",
+                        REPLICA + ".call..",
                         API,
-                        INNER + "lifecycle..",
                         INNER + "heap..",
                         INNER + "text..",
+                        INNER + "queue..",
+                        INNER + "log..",
+                        INNER + "net..",
+                        INNER + "membership..",
+                        "org.slf4j.."),
+                room(
+                        REPLICA + ".status..",
+                        API,
+                        INNER + "lifecycle..",
+                        INNER + "text..",
+                        INNER + "tls..",
+                        INNER + "queue..",
+                        INNER + "consensus..",
+                        INNER + "log..",
+                        INNER + "net..",
+                        INNER + "membership..",
+                        "org.slf4j.."),
+                room(
+                        REPLICA,
+                        API,
+                        INNER + "heap..",
                         INNER + "tls..",
                         INNER + "wire..",
                         INNER + "queue..",
@@ -96,7 +117,38 @@ class RoomsTest {
                         INNER + "log..",
                         INNER + "net..",
                         INNER + "membership..",
+                        REPLICA + ".call..",
+                        REPLICA + ".status..",
+                        "org.slf4j.."),
+                room(
+                        REPLICA + ".offline..",
+                        API,
+                        INNER + "text..",
+                        INNER + "tls..",
+                        INNER + "queue..",
+                        INNER + "consensus..",
+                        INNER + "log..",
+                        INNER + "net..",
+                        INNER + "membership..",
+                        REPLICA,
+                        "org.slf4j.."),
+                room(
+                        REPLICA + ".runtime..",
+                        API,
+                        INNER + "lifecycle..",
+                        INNER + "heap..",
+                        INNER + "text..",
+                        INNER + "tls..",
+                        INNER + "queue..",
+                        INNER + "consensus..",
+                        INNER + "log..",
+                        INNER + "net..",
+                        INNER + "membership..",
                         INNER + "jgroups..",
+                        REPLICA,
+                        REPLICA + ".call..",
+                        REPLICA + ".status..",
+                        REPLICA + ".offline..",
                         "org.slf4j.."),
                 room(
                         INNER + "node..",
@@ -126,7 +178,8 @@ class RoomsTest {
                         INNER + "net..",
                         INNER + "wire..",
                         INNER + "queue..",
-                        INNER + "replica..",
+                        REPLICA,
+                        REPLICA + ".call..",
                         "com.fasterxml.jackson..",
                         "javax.net.ssl..",
                         "org.slf4j.."),
@@ -257,6 +310,23 @@ class RoomsTest {
                 .contains(Stream.of(PeerMessage.class.getPermittedSubclasses())
                         .map(Class::getName)
                         .toArray(String[]::new));
+    }
+
+    @Test
+    void theReplicaPackagesHaveNoCycles() {
+        JavaClasses replica = CLASSES.that(resideInAPackage(REPLICA + ".."));
+        slices().matching(INNER + "(**)").should().beFreeOfCycles().check(replica);
+    }
+
+    @Test
+    void theReplicaDoesNotKnowTheDirectoryApi() {
+        noClasses()
+                .that()
+                .resideInAPackage(REPLICA + "..")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("io\\.raftqueue\\.NodeDirectory(\\$.*)?")
+                .check(CLASSES);
     }
 
     @Test

@@ -119,7 +119,7 @@ class CuresOfTheNodeTest {
         WHO_HAS_APPLIED_WHAT_IT_KNOWS_IS_READY(
                 "replica.ReadinessTest#whoLacksWhatTheLeaderHasCommittedIsNotReady",
                 change(
-                        "replica/Readiness",
+                        "replica/status/Readiness",
                         "if (answeredLately(now)) {",
                         "if (f.appliedIndex() == f.commitIndex()) {")),
         THE_LOG_IS_NOT_KEPT_FOR_WHO_IS_AWAY(

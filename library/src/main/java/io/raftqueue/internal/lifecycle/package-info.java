@@ -1,4 +1,7 @@
-/** {@code Lifecycle}: how a node, a client or one of their parts goes from running to closed. */
+/**
+ * {@code Lifecycle}: how a node, a client or one of their parts goes from running to closed. {@code DaemonThreads}: their
+ * background threads.
+ */
 @NullMarked
 package io.raftqueue.internal.lifecycle;
 

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.replica.DaemonThreads;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.replica.DaemonThreads;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;

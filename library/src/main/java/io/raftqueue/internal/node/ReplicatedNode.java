@@ -31,7 +31,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientService;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.Name;

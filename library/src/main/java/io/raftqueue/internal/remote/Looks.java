@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.remote.Servers.Told;
-import io.raftqueue.internal.replica.OpenCall;
+import io.raftqueue.internal.replica.call.OpenCall;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

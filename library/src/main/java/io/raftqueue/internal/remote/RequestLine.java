@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote;
 
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
@@ -10,8 +11,7 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.Servers.Told;
-import io.raftqueue.internal.replica.DaemonThreads;
-import io.raftqueue.internal.replica.OpenCall;
+import io.raftqueue.internal.replica.call.OpenCall;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

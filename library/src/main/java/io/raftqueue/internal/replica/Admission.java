@@ -5,6 +5,8 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.replica.call.HeapRoom;
+import io.raftqueue.internal.replica.status.Facts;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether this node accepts a call. Any thread may ask; nothing waits for the raft thread. */

@@ -7,8 +7,8 @@ package io.raftqueue.internal.replica;
  * @param wallMillis the wall clock
  * @param stall what the gap since the previous sample amounts to
  */
-record ClockSample(long nanos, long wallMillis, Stall stall) {
-    enum Stall {
+public record ClockSample(long nanos, long wallMillis, Stall stall) {
+    public enum Stall {
         NONE,
         /** Messages that are read next may be stale, and heartbeats may still wait to be read. */
         SHORT,

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.net.PeerMessage.Forward;
+import io.raftqueue.internal.replica.call.ClientSession;
+import io.raftqueue.internal.replica.call.SessionHost;
 import java.util.UUID;
 
 /** Connects this member's {@link ClientSession} to the rest of the core. */

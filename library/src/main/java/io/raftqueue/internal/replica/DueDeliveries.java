@@ -8,7 +8,7 @@ import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueState.PinningBodies;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.replica.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
  * @param wallMillis this machine's wall clock, in milliseconds
  * @param heap shared by all nodes of this JVM
  */
-record Environment(
+public record Environment(
         LocalNode self,
         ConsensusOptions consensus,
         SegmentedLog log,

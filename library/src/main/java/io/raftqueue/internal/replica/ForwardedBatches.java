@@ -5,6 +5,7 @@ import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.replica.call.NoRoom;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue calls that the API is built on, served by a local {@link Replica} or by remote servers.
+ * The queue calls that the API is built on, served by a local {@code Replica} or by remote servers.
  * Futures fail with {@link io.raftqueue.RaftQueueException}s
  * only. Callbacks run on the backend's threads: do not block in them. Deadlines are values of
  * {@link System#nanoTime()}.

@@ -4,7 +4,7 @@ import io.raftqueue.Role;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the events of a {@link ReplicaCore} on the raft thread, and must not block. */
-interface ReplicaEvents {
+public interface ReplicaEvents {
     void roleChanged(Role from, Role to, long term);
 
     void leaderChanged(@Nullable String leaderId, long term);

@@ -10,6 +10,7 @@ import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.replica.call.ClientSession;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -36,7 +36,7 @@ final class StateWatcher extends BodyPlaces {
         secret = now;
     }
 
-    /** See {@link Replica#secret}. Any thread may call this. */
+    /** See {@link QueueBackend#secret}. Any thread may call this. */
     long secret() {
         return secret;
     }

@@ -23,7 +23,7 @@ import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
-import io.raftqueue.internal.replica.Replica;
+import io.raftqueue.internal.replica.runtime.Replica;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

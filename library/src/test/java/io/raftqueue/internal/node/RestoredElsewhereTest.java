@@ -8,7 +8,7 @@ import io.raftqueue.NodeDirectory;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.log.DamagedBackupException;
-import io.raftqueue.internal.replica.BackupRestore;
+import io.raftqueue.internal.replica.offline.BackupRestore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replica without threads: a command leaves this node, is applied here, and is answered, each when the test says so.
- * What it may do to a caller is what a session does: see {@link io.raftqueue.internal.replica.Replica#submit}.
+ * What it may do to a caller is what a session does: see {@link io.raftqueue.internal.replica.runtime.Replica#submit}.
  */
 final class SteppedReplica extends LoneReplica {
     /** A command of this node, or of another one, which nobody here waits for. */

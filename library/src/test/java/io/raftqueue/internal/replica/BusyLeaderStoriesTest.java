@@ -69,7 +69,7 @@ class BusyLeaderStoriesTest {
         assertThat(nodes.verdicts).isEmpty();
     }
 
-    /** As {@link RaftThread} does it, but for the ticks. */
+    /** As the raft thread does it, but for the ticks. */
     private void turn(SimulatedMember m) {
         for (int from = 0; from < nodes.members.size(); from++) {
             while (nodes.network.pending(from, m.slot)) {

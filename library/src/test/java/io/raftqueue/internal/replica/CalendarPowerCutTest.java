@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -7,6 +7,8 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.net.PeerMessage.Presence;
+import io.raftqueue.internal.replica.status.ClusterEventLog;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;

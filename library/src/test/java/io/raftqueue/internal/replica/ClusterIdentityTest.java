@@ -17,6 +17,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
 import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.IntPredicate;

@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.call.ClientSession;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,12 +1,22 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.log.ClockNote;
 import io.raftqueue.internal.membership.Membership;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /** Lets tests of the runtime reach behind a {@link ReplicaFacade}, to block its threads or to inspect it. */
 public final class CoreProbe {
     private CoreProbe() {}
+
+    /** Samples this machine's clocks as the core does. */
+    public static Supplier<ClockSample> systemClocks() {
+        return new StallDetector(
+                System::nanoTime,
+                System::currentTimeMillis,
+                ConsensusOptions.defaults().quorumTimeout())::sample;
+    }
 
     public static Environment environment(ReplicaFacade replica) {
         return replica.core.world;

@@ -17,6 +17,7 @@ import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,11 +27,11 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /** One member in one thread, with a disk of its own and nobody around: what others say to it is said by the test. */
-final class LoneCore {
+public final class LoneCore {
     static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
-    static final UUID CLUSTER = new UUID(0xC1, 1);
-    static final UUID LEADER = new UUID(0x1EAD, 1);
-    static final UUID SELF = new UUID(0x5E1F, 1);
+    public static final UUID CLUSTER = new UUID(0xC1, 1);
+    public static final UUID LEADER = new UUID(0x1EAD, 1);
+    public static final UUID SELF = new UUID(0x5E1F, 1);
 
     SimulatedDisk disk = new SimulatedDisk();
     final List<PeerMessage> said = new ArrayList<>();
@@ -54,7 +55,7 @@ final class LoneCore {
         return core;
     }
 
-    Environment environment(Begin begin) {
+    public Environment environment(Begin begin) {
         DataDirectory directory = DataDirectory.open(disk, "node02", () -> SELF);
         SegmentedLog log = directory.openLog(
                 LogOptions.defaults().withSegmentBytes(segmentBytes).withWatermark(0, 0), (b, i) -> b, diskWork::add);
@@ -134,14 +135,14 @@ final class LoneCore {
     }
 
     /** The leader, and this node as a learner or not at all. */
-    static Entry configuration(long index, boolean withSelf) {
+    public static Entry configuration(long index, boolean withSelf) {
         return withSelf
                 ? configuration(index, new Member("node02", SELF, "app2:3001", "", false))
                 : configuration(index);
     }
 
     /** The leader, and this node with a vote. */
-    static Entry voters(long index) {
+    public static Entry voters(long index) {
         return configuration(index, new Member("node02", SELF, "app2:3001", "", true));
     }
 

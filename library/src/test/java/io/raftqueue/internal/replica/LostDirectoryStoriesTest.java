@@ -11,6 +11,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.replica.offline.OwnFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

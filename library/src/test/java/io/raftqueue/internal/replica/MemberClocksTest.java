@@ -9,6 +9,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.replica.status.MemberClocks;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;

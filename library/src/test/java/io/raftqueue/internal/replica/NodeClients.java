@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.simulation.FifoChecker;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -10,6 +10,8 @@ import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.replica.runtime.Replica;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.net.PeerMessage.Admin;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;

@@ -18,6 +18,7 @@ import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

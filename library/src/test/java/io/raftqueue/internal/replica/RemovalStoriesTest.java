@@ -14,6 +14,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.internal.replica.offline.OwnFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

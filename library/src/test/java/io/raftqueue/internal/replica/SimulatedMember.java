@@ -12,7 +12,8 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.replica.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.OpenCall;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
@@ -133,7 +134,7 @@ final class SimulatedMember extends SilentEvents {
         nodes.send(this, to, message);
     }
 
-    /** Samples the clocks and then takes the step, as {@link RaftThread} does. */
+    /** Samples the clocks and then takes the step, as the raft thread does. */
     private void step(BatchStep step, Runnable action) {
         core.sampleClocks();
         atStep.accept(step);

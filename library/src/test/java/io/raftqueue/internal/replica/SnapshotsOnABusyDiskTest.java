@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

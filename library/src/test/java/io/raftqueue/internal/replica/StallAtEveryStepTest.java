@@ -6,6 +6,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.runtime.Replica;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -7,6 +7,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

@@ -1,0 +1,26 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.queue.Changes;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.QueueState;
+
+/** Applies the entries of a log as a running replica would, but without consensus, sessions or callers. */
+public final class LogReplay {
+    private final QueueState state;
+    private final Changes changes;
+
+    public LogReplay(SegmentedLog log, QueueState state) {
+        this.state = state;
+        this.changes = new BodyPlaces(log.messages());
+    }
+
+    public void apply(Entry entry) {
+        if (entry.internal()) {
+            Applier.applyInternal(entry, state);
+        } else {
+            state.apply(entry.index(), entry.time(), CommandCodec.decode(entry.payload()), changes);
+        }
+    }
+}

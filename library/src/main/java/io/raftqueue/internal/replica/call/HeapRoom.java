@@ -1,0 +1,176 @@
+package io.raftqueue.internal.replica.call;
+
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.EncodedMessages;
+import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.SendingCommand;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Whether the heap has room for more tracked messages (those that are leased, delayed, dead, in a group, have their own
+ * time to live or become dead letters when they expire) and for more keys of sends. A node whose heap they fill would
+ * fail, again at each start. So it refuses to send such messages before that, and later to lease others than those; and
+ * to lease any when there are many dead letters, because a leased message may become one.
+ *
+ * <p>What is under way counts together with what is there: it is about to be there.
+ */
+public final class HeapRoom implements AutoCloseable {
+    /** The heap bytes of a tracked message, with the position of its body. */
+    private static final long BYTES_EACH = 300;
+    /** What a group takes that has one message. */
+    private static final long GROUP_BYTES = 180;
+    /** The heap bytes of a key, with what a snapshot takes while it is made. */
+    private static final long KEY_BYTES = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(HeapRoom.class);
+
+    private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
+    private final MemoryLimits limits;
+    private final HeapShare state;
+
+    private final HeapShare underWay;
+
+    /** What was under way, and may be in the state now. */
+    private long applied;
+
+    private volatile long tracked;
+    private volatile long dead;
+    private volatile long keys;
+
+    public HeapRoom(HeapBudget budget) {
+        this.limits = budget.limits();
+        this.state = budget.share();
+        this.underWay = budget.share();
+    }
+
+    /** The requests that this node has not answered yet. */
+    public HeapShare underWay() {
+        return underWay;
+    }
+
+    /**
+     * A request is no longer under way. It counts until the next {@link #look}, which finds what it added to the state. On
+     * the raft thread.
+     */
+    void applied(long bytes) {
+        applied += bytes;
+    }
+
+    /** On the raft thread. */
+    public void look(QueueState now) {
+        tracked = now.tracked();
+        dead = now.dead();
+        keys = now.keys();
+        state.add(tracked * BYTES_EACH + now.groups() * GROUP_BYTES + keys * KEY_BYTES - state.used());
+        underWay.add(-applied);
+        applied = 0;
+    }
+
+    /**
+     * Why this command is refused now, or null. Any thread may call this.
+     *
+     * @param more what the state takes more after it, see {@link #growth}
+     */
+    @Nullable
+    public OverloadedException refusal(Command given, long more) {
+        Command command = given.plain();
+        boolean leases = command instanceof DeliveryCommand.Lease;
+        // An ack may send, and workers may lease, when others may not send: otherwise full queues would never drain.
+        long most = leases || command instanceof SendingCommand.AckAndSend
+                ? limits.stateForLeases()
+                : limits.stateForSends();
+        boolean full = more > 0 && state.used() + underWay.used() + more > most;
+        if (leases && dead * BYTES_EACH > limits.deadLetters()) {
+            return notLeased(dead + " dead letters take a quarter of this node's heap, and each message that is leased"
+                    + " may become one; requeue or delete some");
+        } else if (leases && full) {
+            return notLeased(
+                    tracked + " messages that are leased, delayed, dead, in a group or have a time to live, and "
+                            + keys
+                            + " known keys take five eighths of this node's heap; acknowledge what is leased, delete dead"
+                            + " letters, or give all nodes more heap. What was leased before is still delivered again");
+        } else if (full) {
+            return new OverloadedException(
+                    "not stored: " + tracked + " messages that are leased, delayed, dead, in a group,"
+                            + " have a time to live of their own or are kept when they expire, and " + keys
+                            + " known keys take half of this node's heap, with what is under way; other sends, takes and"
+                            + " leases go on; delete dead letters, shorten deduplicationWindow, or give all nodes more"
+                            + " heap");
+        }
+        return null;
+    }
+
+    /** Workers wait without an exception, so the log says why. */
+    private OverloadedException notLeased(String why) {
+        String text = "nothing was leased: " + why;
+        warnings.add(text, System.nanoTime());
+        return new OverloadedException(text);
+    }
+
+    /**
+     * The heap bytes that the state takes more after this command. For a lease of any size, those of one message: it
+     * stands for all, which are few compared with the heap.
+     *
+     * @param queues those applied here by name, null if there is none
+     */
+    public static long growth(Command given, Function<String, @Nullable QueueFigures> queues) {
+        Command command = given.plain();
+        long growth = 0;
+        if (command instanceof SendingCommand.AckAndSend ack) {
+            for (SendingCommand.To to : ack.sends()) {
+                growth += growth(to.sending(), queues.apply(to.queue()));
+            }
+            return Math.max(0, growth - BYTES_EACH); // it removes one
+        } else if (command instanceof DeliveryCommand.Lease) {
+            QueueFigures from = queues.apply(command.queue());
+            return from == null
+                            || from.available(true) == 0
+                            || from.deliveries().headTracked()
+                    ? 0
+                    : BYTES_EACH;
+        } else if (!command.needsDiskSpace()) {
+            return 0;
+        }
+        QueueFigures queue = queues.apply(command.queue());
+        boolean tracksAll = settings(queue).tracks(false, -1, -1);
+        EncodedMessages encoded = command.encodedBodies();
+        for (int i = 0; i < command.bodies(); i++) {
+            if (command instanceof SendingCommand.SendEach each) {
+                growth += growth(each.sendings().get(i), queue);
+            } else if (encoded != null && encoded.isBare(i)) {
+                growth += tracksAll ? BYTES_EACH : 0;
+            } else {
+                growth += growth(new SendingCommand.Sending(command.body(i), -1, -1), queue);
+            }
+        }
+        return growth;
+    }
+
+    private static long growth(SendingCommand.Sending sending, @Nullable QueueFigures queue) {
+        boolean grouped = sending.message().group() != null;
+        boolean isTracked = settings(queue).tracks(grouped, sending.delayMillis(), sending.timeToLiveMillis());
+        return (isTracked ? BYTES_EACH : 0)
+                + (grouped ? GROUP_BYTES : 0)
+                + (sending.message().key() == null ? 0 : KEY_BYTES);
+    }
+
+    private static QueueFigures.Settings settings(@Nullable QueueFigures queue) {
+        return queue == null ? QueueFigures.Settings.INITIAL : queue.settings();
+    }
+
+    @Override
+    public void close() {
+        state.close();
+        underWay.close();
+    }
+}

@@ -1,0 +1,43 @@
+package io.raftqueue.internal.replica.call;
+
+import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.Result;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles a batch that is too large for the leader's disk while smaller ones still fit. If the leader refused it, all
+ * later batches of its session would wait, even takes, which free space. So the leader appends the batch without its
+ * messages: commands that store nothing are applied, and the result of the others shows that they were left out.
+ *
+ * <p>A purge of a queue that cannot exist replaces each command with messages: every release reads it, and it changes
+ * nothing.
+ */
+public final class NoRoom {
+    private NoRoom() {}
+
+    public static byte[] withoutMessages(byte[] batch) {
+        CommandBatch whole = CommandCodec.decode(batch);
+        Command nothing = new Command.Purge("no-room-" + new UUID(whole.epoch(), whole.serial()));
+        List<Command> rest =
+                whole.commands().stream().map(c -> c.bodies() > 0 ? nothing : c).toList();
+        return CommandCodec.encode(new CommandBatch(whole.level(), whole.node(), whole.epoch(), whole.serial(), rest));
+    }
+
+    /**
+     * The exception for the caller of a command that was left out; null for any other.
+     *
+     * @param stores whether the command has messages
+     */
+    static @Nullable RuntimeException refusal(boolean stores, Result.Refused result) {
+        // A command with messages never has this result otherwise.
+        return stores && result.why() == Result.Refusal.NO_SUCH_QUEUE
+                ? new StorageFullException("not stored: the leader's disk has no room for a request of this size; takes"
+                        + " go on; free some space there and retry")
+                : null;
+    }
+}

@@ -1,0 +1,129 @@
+package io.raftqueue.internal.replica.call;
+
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.replica.call.OpenCall.Stage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * The calls that this node has not answered yet. Their number is limited, since callers that await no answer could fill
+ * the memory. Each call ends at its deadline, whatever holds up the raft thread. Thread-safe.
+ */
+public final class OpenCalls {
+    /** The most calls that may wait to begin. */
+    public static final int MAX_WAITING = 100_000;
+
+    static final long MAX_WAITING_BYTES = MemoryLimits.WAITING_CALLS;
+    private static final long ONE_CALL = 1L << 40;
+
+    private final String node;
+    private final HeapShare heap;
+    private final Queue<OpenCall<?>> open = new ConcurrentLinkedQueue<>();
+    /** The waiting calls: {@link #ONE_CALL} for each, plus its bytes, so that both change in one step. */
+    private final AtomicLong waiting = new AtomicLong();
+
+    /** @param heap counts what the waiting calls take of it */
+    public OpenCalls(String node, HeapShare heap) {
+        this.node = node;
+        this.heap = heap;
+    }
+
+    /**
+     * Counts the call until it leaves its queue. If too much waits, or the heap has no room for it, fails it and returns
+     * false.
+     */
+    public boolean enter(OpenCall<?> call) {
+        if (call.heap > 0 && !heap.take(call.heap)) {
+            call.caller.completeExceptionally(
+                    new OverloadedException("not stored: requests that are under way and messages"
+                            + " that wait take three quarters of the heap of node " + node
+                            + ", and this one would take "
+                            + (call.heap >> 10) + " KiB; retry later, in smaller parts, or give the node more heap"));
+            return false;
+        }
+        long all = waiting.addAndGet(ONE_CALL + call.size);
+        long calls = all / ONE_CALL;
+        long bytes = all % ONE_CALL;
+        if (calls > MAX_WAITING || bytes > MAX_WAITING_BYTES) {
+            release(call);
+            call.caller.completeExceptionally(new OverloadedException("not applied: " + calls + " requests with "
+                    + bytes + " bytes already wait on node " + node + "; retry later"));
+            return false;
+        }
+        call.admittedBy(this);
+        return open.add(call);
+    }
+
+    void reacquire(OpenCall<?> call) {
+        waiting.addAndGet(ONE_CALL + call.size);
+        heap.add(call.heap);
+    }
+
+    void release(OpenCall<?> call) {
+        waiting.addAndGet(-ONE_CALL - call.size);
+        heap.add(-call.heap);
+    }
+
+    /**
+     * Ends the calls whose deadline has passed.
+     *
+     * @param state describes this node, for error messages
+     */
+    public void tick(long now, Supplier<String> state) {
+        List<OpenCall<?>> overdue = new ArrayList<>();
+        open.removeIf(call -> call.caller.isDone() || (now - call.deadline >= 0 && overdue.add(call)));
+        if (!overdue.isEmpty()) {
+            String text = state.get();
+            overdue.forEach(call -> end(call, now, text));
+        }
+    }
+
+    /** The node ends. Fails the calls that nothing else has ended, such as the one whose task stopped the raft thread. */
+    public void close(Supplier<? extends RuntimeException> notApplied) {
+        for (OpenCall<?> call = open.poll(); call != null; call = open.poll()) {
+            if (call.caller.isDone()) {
+                continue;
+            }
+            // The raft thread may still run, and must not begin a call that was told "not applied".
+            RuntimeException why = notApplied.get();
+            if (call.end(Stage.HANDED_IN, why) || call.end(Stage.WAITING, why)) {
+                continue;
+            }
+            call.caller.completeExceptionally(
+                    call.changes && call.get() == Stage.UNDER_WAY
+                            ? new OutcomeUnknownException("outcome unknown: " + node
+                                    + " ended before it was confirmed; it may have been applied, or may still be")
+                            : why);
+        }
+    }
+
+    private void end(OpenCall<?> call, long now, String state) {
+        String within = " within " + call.elapsed(now);
+        boolean ended = call.end(
+                        Stage.HANDED_IN,
+                        new NoLeaderException("not applied: " + node + " did not come to this request" + within
+                                + ": its disk does not answer, or the machine has no time for it; ask another node, retry"
+                                + " is safe"))
+                || (call.get() == Stage.WAITING && call.end(Stage.WAITING, call.timedOutInQueue(now, state)));
+        Stage stage = ended ? Stage.OVER : call.get();
+        if (stage == Stage.WAITING) { // a client has just put it back in line
+            end(call, now, state);
+        } else if (stage == Stage.UNDER_WAY) { // else the raft thread is failing it just now
+            call.caller.completeExceptionally(
+                    call.changes
+                            ? new OutcomeUnknownException(
+                                    "outcome unknown: it was submitted, but no majority confirmed it" + within
+                                            + "; it may have been applied, or may still be (" + state + ")")
+                            : new NoLeaderException("no leader confirmed by a majority answered this read" + within
+                                    + "; nothing was changed, retry is safe (" + state + ")"));
+        }
+    }
+}

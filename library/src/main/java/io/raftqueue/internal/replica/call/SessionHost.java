@@ -1,0 +1,27 @@
+package io.raftqueue.internal.replica.call;
+
+import io.raftqueue.internal.net.PeerMessage.Forward;
+
+/** What a {@link ClientSession} needs of its replica. Called on the raft thread. */
+public interface SessionHost {
+    /** Whether a leader is known that takes batches of this member. */
+    boolean canForward();
+
+    /** Sends the batch to the leader, or proposes it here. It may be lost. */
+    void forward(Forward batch);
+
+    /** The serial of the last batch of that epoch which this member's own state has applied. */
+    long lastApplied(long epoch);
+
+    /** The format level that every member can read. */
+    int formatLevel();
+
+    /** The monotonic clock at the raft thread's latest sample. */
+    long now();
+
+    /** Records the commit latency of a batch whose first command was submitted at that time. */
+    void committed(long submittedAt);
+
+    /** Describes the state of this node, for error messages. */
+    String situation();
+}

@@ -1,0 +1,136 @@
+package io.raftqueue.internal.replica.offline;
+
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.log.ClockNote;
+import io.raftqueue.internal.log.LogException;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.log.StoppedLog;
+import io.raftqueue.internal.log.StoredSnapshot;
+import io.raftqueue.internal.membership.StoredConfiguration;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.replica.LogReplay;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a stopped replica would have if it went on alone with its directory: all entries count, also those of which nobody
+ * knows whether they were committed. Changes nothing, and needs no more memory than the replica itself. For one thread.
+ */
+public final class StoppedReplica implements AutoCloseable {
+    private static final int BYTES_AT_ONCE = 8 << 20;
+
+    private final StoppedLog stopped;
+    private final SegmentedLog log;
+    private QueueState state = new QueueState();
+    private @Nullable String damage;
+
+    private StoppedReplica(StoppedLog stopped) {
+        this.stopped = stopped;
+        this.log = stopped.log();
+    }
+
+    /**
+     * Reads the directory.
+     *
+     * @param salvages whether to read what a damaged directory still has, see {@link #damage}
+     * @throws IllegalStateException with the cause and the cure
+     */
+    public static StoppedReplica open(Path directory, boolean salvages) {
+        StoppedReplica replica = null;
+        boolean opened = false;
+        try {
+            replica = new StoppedReplica(StoppedLog.open(directory, CommandCodec::message, salvages));
+            replica.apply(salvages);
+            opened = true;
+            return replica;
+        } catch (LogException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        } finally {
+            if (replica != null && !opened) {
+                replica.close();
+            }
+        }
+    }
+
+    private void apply(boolean salvages) {
+        StoredSnapshot snapshot = log.snapshot();
+        if (snapshot != null) {
+            state = QueueState.restore(snapshot.state());
+        }
+        LogReplay replay = new LogReplay(log, state);
+        try {
+            while (state.appliedIndex() < log.lastIndex()) {
+                for (Entry entry : log.entries(state.appliedIndex() + 1, log.lastIndex(), BYTES_AT_ONCE)) {
+                    replay.apply(entry);
+                }
+            }
+        } catch (LogException e) {
+            if (!salvages) {
+                throw e;
+            }
+            damage = e.getMessage();
+        }
+    }
+
+    /** What cannot be read, for people; null if nothing is known. */
+    public @Nullable String damage() {
+        return damage == null ? stopped.damage() : damage;
+    }
+
+    public String id() {
+        return stopped.identity().name();
+    }
+
+    public QueueState state() {
+        return state;
+    }
+
+    public long lastIndex() {
+        return log.lastIndex();
+    }
+
+    /** The term of the last entry. */
+    public long lastTerm() {
+        return Math.max(0, log.termAt(log.lastIndex()));
+    }
+
+    /** Whether the next start makes it the only member of a new cluster. */
+    boolean begins() {
+        return stopped.identity().begins();
+    }
+
+    StoppedLog stopped() {
+        return stopped;
+    }
+
+    @Nullable
+    Configuration members() {
+        return StoredConfiguration.newest(log);
+    }
+
+    /** What the calendar of the queues shows now, as far as this directory knows. */
+    public long calendar(long wallMillis) {
+        ClockNote noted = log.clock();
+        return noted == null ? state.time() : Math.max(state.time(), wallMillis - noted.wallAhead());
+    }
+
+    /** The body, or null if it cannot be read. */
+    public @Nullable MessageBody body(long bodyQueue, long body) {
+        try {
+            byte[] stored = log.body(bodyQueue, body);
+            return stored == null ? null : MessageCodec.decode(stored);
+        } catch (LogException e) {
+            damage = e.getMessage();
+            return null;
+        }
+    }
+
+    @Override
+    public void close() {
+        stopped.close();
+    }
+}

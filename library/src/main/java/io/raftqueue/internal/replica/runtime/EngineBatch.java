@@ -1,0 +1,75 @@
+package io.raftqueue.internal.replica.runtime;
+
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.queue.ClientCommand;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.ResultCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** The commands of one {@code RaftHandle.setAsync}. Each is a call of the node's own session; together they have one answer. */
+final class EngineBatch {
+    private EngineBatch() {}
+
+    /** Why none of these commands is submitted; null if they are what a caller of the queues could have submitted. */
+    static @Nullable RuntimeException refusal(List<Command> commands, NodeOptions options) {
+        for (Command command : commands) {
+            if (command instanceof DeliveryCommand.PassTime
+                    || command instanceof DeliveryCommand.Rewrite
+                    || command instanceof ClientCommand) {
+                return new IllegalArgumentException("not applied: only the node itself submits " + command.tag());
+            }
+            long all = 0;
+            for (int i = 0; i < command.bodies(); i++) {
+                int size = command.body(i).payload().length;
+                all += size;
+                if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
+                    return new MessageTooLargeException("not applied: message " + (i + 1) + " for queue "
+                            + command.queue() + " has " + size + " bytes; the limits are " + options.maxMessageBytes()
+                            + " for one (maxMessageBytes) and " + options.maxBatchBytes()
+                            + " for those of one command (maxBatchBytes)");
+                }
+            }
+        }
+        return null;
+    }
+
+    /** The encoded results, once all calls have ended. */
+    static CompletableFuture<byte[]> answer(List<CompletableFuture<Result>> calls) {
+        var answer = new CompletableFuture<byte[]>(); // not a dependent one, which would wrap the exception
+        var unused = CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
+                .whenComplete((all, any) -> complete(answer, calls));
+        return answer;
+    }
+
+    private static void complete(CompletableFuture<byte[]> answer, List<CompletableFuture<Result>> calls) {
+        List<Result> results = new ArrayList<>(calls.size());
+        Throwable failure = null;
+        for (CompletableFuture<Result> call : calls) {
+            try {
+                results.add(call.join());
+            } catch (CompletionException e) {
+                if (failure == null || e.getCause() instanceof OutcomeUnknownException) {
+                    failure = e.getCause();
+                }
+            }
+        }
+        if (failure == null) {
+            answer.complete(ResultCodec.encode(results));
+        } else if (results.isEmpty()) {
+            answer.completeExceptionally(failure);
+        } else { // the failure may say that a retry is safe, which it is not for the whole batch
+            answer.completeExceptionally(new OutcomeUnknownException(
+                    "outcome unknown: " + results.size() + " of the " + calls.size()
+                            + " commands of the batch were applied, and the others failed: see the cause",
+                    failure));
+        }
+    }
+}

@@ -1,0 +1,273 @@
+package io.raftqueue.internal.replica.runtime;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.replica.BatchProcessor;
+import io.raftqueue.internal.replica.ClockSample;
+import io.raftqueue.internal.replica.call.OpenCalls;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The thread that runs a {@link BatchProcessor}. Other threads hand it tasks, which it runs in batches. An exception
+ * ends it: the node has then failed, and sends nothing more.
+ *
+ * <p>While it sleeps, a thread that has read a message may stand in for it, for one batch. That saves each commit two thread
+ * switches. Batches never overlap, so to everything else a stand-in is the raft thread.
+ *
+ * <p>The bytes of waiting messages from peers are limited: above the limit the reading threads wait, so that TCP slows
+ * the sender. {@link OpenCalls} limits the calls.
+ */
+final class RaftThread {
+    private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long MAX_PEER_BYTES = MemoryLimits.ofThisProcess().raftInbox();
+
+    private record Work(Runnable task, Runnable whenDropped) {}
+
+    private final Consumer<Throwable> onFailure;
+    private volatile @Nullable Thread thread;
+    private volatile boolean stopping;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition taskAdded = lock.newCondition();
+    private final Condition drained = lock.newCondition();
+
+    @GuardedBy("lock")
+    private List<Work> waiting = new ArrayList<>();
+
+    @GuardedBy("lock")
+    private List<Work> spare = new ArrayList<>();
+
+    @GuardedBy("lock")
+    private long peerBytes;
+
+    @GuardedBy("lock")
+    private boolean ended;
+
+    /** The core while the thread sleeps, and nobody stands in. */
+    @GuardedBy("lock")
+    private @Nullable BatchProcessor idle;
+
+    @GuardedBy("lock")
+    private long wakeAt;
+
+    /** Of the batch of a stand-in. */
+    @GuardedBy("lock")
+    private @Nullable Throwable failure;
+
+    // These belong to whoever runs the batch.
+    private long tickedAt;
+    private boolean stalledSinceTick;
+    private boolean tickDeferred;
+
+    /** @param onFailure called once, on the raft thread, which then ends */
+    RaftThread(Consumer<Throwable> onFailure) {
+        this.onFailure = onFailure;
+    }
+
+    void start(String node, BatchProcessor core) {
+        Thread raft = DaemonThreads.named("raftqueue-raft-" + node).newThread(() -> run(core));
+        thread = raft;
+        raft.start();
+    }
+
+    /** Ends the thread; its current batch is finished first. */
+    void stop() {
+        stopping = true;
+        execute(() -> {}, () -> {});
+        Thread raft = thread;
+        if (raft != null && raft != Thread.currentThread()) {
+            boolean interrupted = false;
+            while (raft.isAlive()) {
+                try {
+                    raft.join();
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /**
+     * Runs the task on the raft thread.
+     *
+     * @param whenDropped runs instead when that thread ends before the task begins; on the calling thread if it has
+     *     already ended
+     */
+    void execute(Runnable task, Runnable whenDropped) {
+        lock.lock();
+        try {
+            if (!ended) {
+                waiting.add(new Work(task, whenDropped));
+                if (waiting.size() == 1 && idle != null) {
+                    taskAdded.signal();
+                }
+                return;
+            }
+        } finally {
+            lock.unlock();
+        }
+        whenDropped.run();
+    }
+
+    /**
+     * As {@link #execute}, for a peer's message: blocks while too many bytes from peers wait.
+     *
+     * @param mayStandIn whether the caller has nothing else to do, also if the batch waits for the disk
+     */
+    void executeForPeer(Runnable task, int bytes, boolean mayStandIn) {
+        BatchProcessor core;
+        lock.lock();
+        try {
+            while (peerBytes > MAX_PEER_BYTES && !ended) {
+                drained.await();
+            }
+            core = idle;
+            if (core == null || !mayStandIn || failure != null || !waiting.isEmpty()) {
+                peerBytes += bytes;
+                execute(task, () -> {});
+                return;
+            }
+            idle = null;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return;
+        } finally {
+            lock.unlock();
+        }
+        standIn(core, task);
+    }
+
+    private void standIn(BatchProcessor core, Runnable task) {
+        Throwable failed = null;
+        long next = System.nanoTime();
+        try {
+            sampleClocks(core);
+            task.run();
+            next = endBatch(core);
+        } catch (Throwable e) {
+            failed = e;
+        }
+        lock.lock();
+        try {
+            idle = core;
+            failure = failed;
+            if (!waiting.isEmpty() || next - wakeAt < 0 || System.nanoTime() - wakeAt >= 0) {
+                taskAdded.signal();
+            }
+            wakeAt = next;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void run(BatchProcessor core) {
+        Iterator<Work> work = Collections.emptyIterator();
+        try {
+            core.start();
+            tickedAt = System.nanoTime();
+            long next = tickedAt;
+            while (!stopping) {
+                work = take(core, next).iterator();
+                if (work.hasNext()) {
+                    sampleClocks(core);
+                }
+                while (work.hasNext()) {
+                    work.next().task().run();
+                }
+                next = endBatch(core);
+            }
+        } catch (Throwable e) {
+            // From here on this node appends, acknowledges, votes and applies nothing.
+            onFailure.accept(e);
+        } finally {
+            List<Work> left = end();
+            work.forEachRemaining(w -> w.whenDropped().run());
+            left.forEach(w -> w.whenDropped().run());
+        }
+    }
+
+    private long sampleClocks(BatchProcessor core) {
+        ClockSample sample = core.sampleClocks();
+        stalledSinceTick |= sample.stall() != ClockSample.Stall.NONE;
+        return sample.nanos();
+    }
+
+    /** Returns when the next batch is due, even without tasks. */
+    private long endBatch(BatchProcessor core) {
+        // A task may have blocked on the disk. The commands that are proposed next must not lose that time.
+        long now = sampleClocks(core);
+        if (now - tickedAt >= TICK_NANOS) {
+            // After a stall, heartbeats wait in the queue or in a connection. They go first, or the leader would be
+            // missed. Never twice in a row: on a slow disk, every batch is a stall.
+            tickDeferred = stalledSinceTick && !tickDeferred;
+            stalledSinceTick = false;
+            tickedAt = now;
+            if (!tickDeferred) {
+                core.tick();
+            }
+        }
+        core.endOfBatch();
+        return System.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());
+    }
+
+    /**
+     * Sleeps until there are tasks, or a batch is due. Returns all of them; the list is valid until the next call.
+     *
+     * @throws Throwable what the batch of a stand-in has thrown
+     */
+    private List<Work> take(BatchProcessor core, long due) throws Throwable {
+        lock.lock();
+        try {
+            idle = core;
+            wakeAt = due;
+            try {
+                for (long left = due - System.nanoTime(); left > 0 && waiting.isEmpty(); ) {
+                    long unused = taskAdded.awaitNanos(left);
+                    left = wakeAt - System.nanoTime();
+                }
+            } finally {
+                while (idle == null) {
+                    wakeAt = System.nanoTime(); // so the stand-in wakes it
+                    taskAdded.awaitUninterruptibly();
+                }
+                idle = null;
+            }
+            if (failure != null) {
+                throw failure;
+            }
+            List<Work> taken = waiting;
+            spare.clear();
+            waiting = spare;
+            spare = taken;
+            peerBytes = 0;
+            drained.signalAll();
+            return taken;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Refuses later tasks, and returns those that still wait. */
+    private List<Work> end() {
+        lock.lock();
+        try {
+            ended = true;
+            drained.signalAll();
+            return waiting;
+        } finally {
+            lock.unlock();
+        }
+    }
+}

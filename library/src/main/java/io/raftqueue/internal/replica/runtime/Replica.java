@@ -1,0 +1,33 @@
+package io.raftqueue.internal.replica.runtime;
+
+import io.raftqueue.NodeOptions;
+import io.raftqueue.internal.replica.ClusterMember;
+import io.raftqueue.internal.replica.QueueBackend;
+import java.util.List;
+
+/** A member of the cluster that serves queue calls from its own copy of the state. */
+public interface Replica extends QueueBackend, ClusterMember {
+
+    /**
+     * Starts a replica. When this returns it runs, but may not know a leader yet. The listeners of the options are
+     * called on the replica's threads, in order, and must not block.
+     */
+    static Replica start(NodeOptions options) {
+        return new RunningReplica(options);
+    }
+
+    @Override
+    default List<String> notReady() {
+        return status().notReady();
+    }
+
+    @Override
+    default String situationNow() {
+        return status().toString();
+    }
+
+    @Override
+    default boolean hasLeader() {
+        return status().leaderId() != null;
+    }
+}

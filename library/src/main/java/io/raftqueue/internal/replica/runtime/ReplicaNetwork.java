@@ -1,0 +1,201 @@
+package io.raftqueue.internal.replica.runtime;
+
+import io.raftqueue.internal.net.DuplicateProcesses;
+import io.raftqueue.internal.net.DuplicateProcesses.Verdict;
+import io.raftqueue.internal.net.PeerCodec;
+import io.raftqueue.internal.net.PeerConnections;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.net.PeerMessage.Envelope;
+import io.raftqueue.internal.net.PeerNetwork;
+import io.raftqueue.internal.net.PeerPort;
+import io.raftqueue.internal.replica.PeerInbox;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.tls.NodeTls;
+import io.raftqueue.internal.tls.TlsConnection;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends and receives a replica's messages: encodes its own, decodes those of others and hands them to the raft thread.
+ * It knows which process uses which connection, and so detects two processes on copies of one directory. Thread-safe.
+ */
+final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaNetwork.class);
+
+    private final RaftThread thread;
+    private final PeerConnections connections;
+    /** The number of the process at the other end of each connection. */
+    private final ConcurrentMap<HostPort, Long> processes = new ConcurrentHashMap<>();
+    /** Which member each of these processes is, so that its loss can be reported. */
+    private final ConcurrentMap<Long, UUID> members = new ConcurrentHashMap<>();
+
+    private final DuplicateProcesses live = new DuplicateProcesses(server -> inbox().isPeer(server));
+    /** A random number of this process. */
+    private final long process = UUID.randomUUID().getLeastSignificantBits();
+
+    private final @Nullable NodeTls tls;
+    /** What each caller's certificate says; empty without certificates. */
+    private final ConcurrentMap<HostPort, TlsConnection> verified = new ConcurrentHashMap<>();
+
+    private volatile @Nullable PeerInbox inbox;
+
+    /**
+     * Binds the port, but accepts no connections yet.
+     *
+     * @param own the address that the others know
+     * @param bind where to listen instead: {@code host:port}, or {@code :port} for every interface
+     * @param tls the certificates of this node; null to speak with everybody
+     */
+    ReplicaNetwork(RaftThread thread, HostPort own, @Nullable String bind, @Nullable NodeTls tls) throws IOException {
+        this.thread = thread;
+        this.tls = tls;
+        HostPort listen = bind == null ? own : HostPort.parse("bindAddress", bind, HostPort.Use.TO_LISTEN);
+        boolean any = listen.host().isEmpty();
+        HostPort at = any ? new HostPort("localhost", listen.port()) : listen;
+        if (tls == null && (any || !isLoopback(at))) {
+            LOG.warn(
+                    "whoever reaches raft address {} can read and change everything: give each node its certificate,"
+                            + " by .tls(Tls.pem(path)) or -tls=FILE, or let only members reach this port",
+                    any ? ":" + at.port() : at);
+        }
+        this.connections = new PeerConnections(at, any, process, tls, this);
+        try {
+            connections.listen();
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot listen on raft address " + at + ": " + e.getMessage()
+                            + "; choose another address, or stop what uses it",
+                    e);
+        }
+    }
+
+    private static boolean isLoopback(HostPort address) {
+        InetAddress resolved = address.resolve().getAddress();
+        return resolved != null && resolved.isLoopbackAddress();
+    }
+
+    /** Sets the receiver of all messages, before the connections are opened. */
+    void deliverTo(PeerInbox receiver) {
+        inbox = receiver;
+    }
+
+    PeerConnections connections() {
+        return connections;
+    }
+
+    private PeerInbox inbox() {
+        return Objects.requireNonNull(inbox, "no replica receives yet");
+    }
+
+    @Override
+    public void send(String raftAddress, Envelope message) {
+        UUID to = message.target();
+        byte[] frame = PeerCodec.encode(message);
+        String name = tls == null || to == null ? null : inbox().idOf(to);
+        if (message.message() instanceof PeerMessage.Presence) {
+            connections.sendSignOfLife(raftAddress, name, frame);
+        } else if (to == null || inbox().isPeer(to)) {
+            connections.send(raftAddress, name, frame, message.message().isBulk());
+        } else {
+            connections.answerStranger(raftAddress, frame);
+        }
+    }
+
+    @Override
+    public int formatLevel(String raftAddress) {
+        return connections.formatLevel(raftAddress);
+    }
+
+    @Override
+    public @Nullable String trouble(String raftAddress) {
+        return connections.trouble(raftAddress);
+    }
+
+    @Override
+    public @Nullable NodeTls tls() {
+        return tls;
+    }
+
+    @Override
+    public int plainConnections() {
+        return connections.plain();
+    }
+
+    @Override
+    public void verified(HostPort source, TlsConnection connection) {
+        verified.put(source, connection);
+    }
+
+    @Override
+    public void greeted(HostPort source, long start) {
+        processes.put(source, start);
+    }
+
+    @Override
+    public void received(HostPort source, byte[] frame, boolean atLeisure) {
+        Envelope envelope = PeerCodec.decode(frame);
+        TlsConnection by = verified.get(source);
+        if (by != null) {
+            checkSender(envelope, by);
+        }
+        inbox().validate(envelope);
+        Verdict verdict = speaks(source, envelope.sender());
+        if (verdict == Verdict.HEAR) {
+            thread.executeForPeer(() -> inbox().receive(envelope), frame.length, atLeisure);
+        } else if (verdict == Verdict.REFUSE) {
+            thread.executeForPeer(() -> inbox().refuseSecondProcess(envelope), frame.length, false);
+        }
+    }
+
+    /** Nobody speaks in the name of another: neither by id, nor by the number of the other's directory. */
+    private void checkSender(Envelope envelope, TlsConnection by) {
+        String known = inbox().idOf(envelope.sender());
+        if (!by.isOf(envelope.senderId()) || (known != null && !known.equals(envelope.senderId()))) {
+            throw new IllegalArgumentException("it speaks as " + (known == null ? envelope.senderId() : known)
+                    + ", and its certificate is for " + by.owner() + ": give each node its own certificate");
+        }
+    }
+
+    private Verdict speaks(HostPort source, UUID sender) {
+        Long from = processes.get(source);
+        if (from == null) {
+            return Verdict.IGNORE; // its connection has just ended
+        }
+        if (sender.equals(inbox().self())) {
+            return from == process ? Verdict.IGNORE : Verdict.REFUSE;
+        }
+        Verdict verdict = live.spoke(sender, from, System.nanoTime());
+        if (verdict == Verdict.HEAR) {
+            members.put(from, sender);
+        }
+        return verdict;
+    }
+
+    @Override
+    public boolean isMember(HostPort source) {
+        Long from = processes.get(source);
+        return from != null && live.isOfMember(from);
+    }
+
+    /** A member has two connections, and more while it replaces one: it is lost when its process has none left. */
+    @Override
+    public void ended(HostPort source) {
+        verified.remove(source);
+        Long from = processes.remove(source);
+        if (from == null || processes.containsValue(from)) {
+            return;
+        }
+        UUID peer = members.remove(from);
+        if (peer != null && live.ended(peer, from)) {
+            LOG.debug("the connection from {} ended", peer);
+            thread.execute(() -> inbox().peerLost(peer), () -> {});
+        }
+    }
+}

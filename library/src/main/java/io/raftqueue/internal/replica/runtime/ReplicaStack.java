@@ -1,0 +1,350 @@
+package io.raftqueue.internal.replica.runtime;
+
+import io.raftqueue.MembershipException;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.consensus.ConsensusOptions;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.jgroups.RaftChannel;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.log.DataDirectory;
+import io.raftqueue.internal.log.DirectoryInUseException;
+import io.raftqueue.internal.log.LogException;
+import io.raftqueue.internal.log.LogOptions;
+import io.raftqueue.internal.log.SegmentedLog;
+import io.raftqueue.internal.log.WrongDirectoryException;
+import io.raftqueue.internal.log.disk.NioDirectory;
+import io.raftqueue.internal.membership.LocalNode;
+import io.raftqueue.internal.membership.StoredConfiguration;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.replica.Environment;
+import io.raftqueue.internal.replica.ReplicaEvents;
+import io.raftqueue.internal.replica.ReplicaFacade;
+import io.raftqueue.internal.replica.offline.BackupRestore;
+import io.raftqueue.internal.replica.offline.OwnFiles;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.tls.NodeTls;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a replica runs on: its directory, its log, its threads, its connections and the JGroups channel around them. */
+final class ReplicaStack {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaStack.class);
+    private static final long LEAVE_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long DRAIN_SECONDS = 5;
+
+    private final NodeOptions options;
+    private final Consumer<Throwable> onFailure;
+    private final NioDirectory disk;
+    private final DataDirectory directory;
+    final SegmentedLog log;
+    private final ScheduledExecutorService background;
+    /** Creates the log's next segment, which must not wait for a snapshot or a transfer. */
+    private final ExecutorService ahead;
+
+    /** Calls fsync on the log, which callers wait for. */
+    private final ExecutorService forces;
+
+    private final ExecutorService completions;
+    final RaftThread raft;
+    final @Nullable NodeTls tls;
+    private final ReplicaNetwork network;
+    final RaftChannel channel;
+    final ReplicaFacade core;
+    /** The files that were in the directory before this node started. */
+    private final Set<String> before;
+
+    private volatile @Nullable Thread teardown;
+
+    private ReplicaStack(
+            NodeOptions options, ReplicaEvents events, RaftChannel.Node node, Consumer<Throwable> onFailure)
+            throws Exception {
+        this.options = options;
+        this.onFailure = onFailure;
+        String name = options.id().isEmpty() ? "node" : options.id();
+        this.background = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-disk-" + name));
+        this.ahead = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-ahead-" + name));
+        this.forces = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-fsync-" + name));
+        this.completions = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-answers-" + name));
+        try (Undo undo = new Undo()) {
+            undo.add(background::shutdownNow);
+            undo.add(ahead::shutdownNow);
+            undo.add(forces::shutdownNow);
+            undo.add(completions::shutdownNow);
+            this.tls = options.tls() == null ? null : NodeTls.ofMember(options.tls(), options.id());
+            undo.add(this::closeTls);
+            this.disk = NioDirectory.open(options.directory());
+            this.before = Set.copyOf(disk.list());
+            if (before.contains(BackupRestore.UNFINISHED)) {
+                disk.close();
+                throw new IllegalStateException(
+                        options.directory() + " has only a part of a backup: run \"queue restore\" again");
+            }
+            if (!DataDirectory.holdsData(disk) && options.begin() instanceof Begin.Restart) {
+                disk.close();
+                throw new IllegalStateException(
+                        options.directory() + " holds no data of a node: say how this node begins,"
+                                + " by standalone(), bootstrap(), members(…), join(…) or awaitJoin()");
+            }
+            this.directory = DataDirectory.open(disk, options.id(), UUID::randomUUID);
+            undo.add(directory::close);
+            if (tls != null) {
+                tls.isMember(directory.identity().name());
+            }
+            this.log = directory.openLog(logOptions(options), CommandCodec::message, task -> run(ahead, task));
+            undo.add(log::close);
+            String raftAddress = raftAddress();
+            this.raft = new RaftThread(onFailure);
+            this.network = new ReplicaNetwork(
+                    raft,
+                    HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH),
+                    options.bindAddress(),
+                    tls);
+            undo.add(network.connections()::close);
+            this.core = new ReplicaFacade(new Environment(
+                    new LocalNode(
+                            directory.identity(),
+                            options.directory().toString(),
+                            raftAddress,
+                            options.httpAddress(),
+                            options.begin(),
+                            directory::adoptCluster),
+                    ConsensusOptions.defaults().startedAt(Instant.now()),
+                    log,
+                    network,
+                    completions,
+                    task -> onDisk(background, task),
+                    task -> onDisk(forces, () -> endAtAnError(task)),
+                    task -> DaemonThreads.named("raftqueue-state-" + name)
+                            .newThread(task)
+                            .start(),
+                    task -> raft.execute(task, () -> {}),
+                    new SplittableRandom(),
+                    UUID::randomUUID,
+                    System::nanoTime,
+                    System::currentTimeMillis,
+                    events,
+                    HeapBudget.ofThisProcess()));
+            undo.add(core::releaseHeap);
+            network.deliverTo(core.inbox());
+            this.channel = new RaftChannel(directory.identity().name(), node, log, network.connections());
+            undo.keep();
+        }
+    }
+
+    static ReplicaStack open(
+            NodeOptions options, ReplicaEvents events, RaftChannel.Node node, Consumer<Throwable> onFailure) {
+        try {
+            return new ReplicaStack(options, events, node, onFailure);
+        } catch (DirectoryInUseException | WrongDirectoryException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        } catch (LogException e) {
+            throw new NodeFailedException("not started: " + e.getMessage(), e);
+        } catch (RuntimeException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "cannot start " + options.id() + " from " + options.directory() + ": " + e.getMessage(), e);
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot start node " + options.id() + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static LogOptions logOptions(NodeOptions options) {
+        LogOptions usual = LogOptions.defaults();
+        long cache = MemoryLimits.ofThisProcess().logTailCache();
+        LogOptions defaults = usual.withFsync(options.fsync()).withTailCacheBytes(cache);
+        return options.diskWatermarkBytes() < 0 ? defaults : defaults.withWatermark(options.diskWatermarkBytes(), 0.99);
+    }
+
+    private String raftAddress() {
+        String given = options.raftAddress();
+        return given.isEmpty() ? StoredConfiguration.raftAddress(log, directory.identity()) : given;
+    }
+
+    String id() {
+        return directory.identity().name();
+    }
+
+    void connect() {
+        log.onFailure(onFailure);
+        try {
+            channel.connect();
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot start node " + options.id() + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Why this address cannot be reached; null when it can, or nothing was sent there. */
+    @Nullable
+    String trouble(String raftAddress) {
+        return network.connections().trouble(raftAddress);
+    }
+
+    private void onDisk(ExecutorService executor, Runnable task) {
+        run(executor, () -> {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                // If the log failed, it has reported that itself, and the node stops.
+                LOG.error("disk work of {} failed", options.id(), e);
+            }
+        });
+    }
+
+    /**
+     * Runs what has to be done again and again, or callers wait for ever: fsync, and the end of overdue calls. Without
+     * memory for it once, it would not be done again.
+     */
+    void endAtAnError(Runnable task) {
+        try {
+            task.run();
+        } catch (Error e) {
+            onFailure.accept(e);
+        }
+    }
+
+    private void run(ExecutorService executor, Runnable task) {
+        try {
+            executor.execute(task);
+        } catch (RejectedExecutionException closing) {
+            LOG.debug("disk work of node {} is not begun: it is closing", options.id());
+        }
+    }
+
+    /** On the raft thread: hands leadership over and completes when nothing is in flight, or at the deadline. */
+    void leaveBy(long deadline, CompletableFuture<Void> left) {
+        if (core.tryToLeave() || System.nanoTime() - deadline >= 0) {
+            left.complete(null);
+        } else {
+            var unused = background.schedule(
+                    () -> raft.execute(() -> leaveBy(deadline, left), () -> left.complete(null)),
+                    LEAVE_LOOK_NANOS,
+                    TimeUnit.NANOSECONDS);
+        }
+    }
+
+    /** Whether the current thread closes the node after a failure. */
+    boolean onTeardown() {
+        return Thread.currentThread() == teardown;
+    }
+
+    /** After a failure: ends sockets and the raft thread on another thread, then runs {@code then} there. */
+    void abandon(Runnable then) {
+        Thread thread = DaemonThreads.named(
+                        "raftqueue-teardown-" + directory.identity().name())
+                .newThread(() -> {
+                    channel.close();
+                    then.run();
+                });
+        teardown = thread;
+        thread.start();
+    }
+
+    /**
+     * Deletes the files of a node that must not be in this cluster: it has stored nothing yet. Files of an earlier start
+     * are left to the operator.
+     */
+    void forgetMistake(Throwable cause) {
+        if (cause instanceof MembershipException && directory.identity().epoch() == 1) {
+            endDiskWork();
+            log.close();
+            OwnFiles.deleteAllBut(before, options.directory());
+        }
+    }
+
+    void close() {
+        awaitTeardown();
+        try (directory;
+                log) {
+            channel.close();
+            awaitTeardown(); // the raft thread has ended, perhaps with a failure
+            core.closeTransfers();
+            endDiskWork();
+            core.saveClock();
+            drain(completions);
+        } finally {
+            closeTls();
+            awaitTeardown(); // the log may have failed while it was closing
+            core.releaseHeap();
+        }
+        if (options.deleteOnClose()) {
+            OwnFiles.delete(options.directory());
+        }
+    }
+
+    private void closeTls() {
+        if (tls != null) {
+            tls.close();
+        }
+    }
+
+    /** Nothing may write to the directory after the log is closed, because its owner may move or delete it then. */
+    private void endDiskWork() {
+        drain(forces);
+        drain(background);
+        drain(ahead);
+    }
+
+    /**
+     * The thread that closes the node after a failure uses the same objects, and may wait for the disk as often as this
+     * one.
+     */
+    private void awaitTeardown() {
+        Thread thread = teardown;
+        if (thread != null && thread != Thread.currentThread()) {
+            try {
+                thread.join(TimeUnit.SECONDS.toMillis(3 * DRAIN_SECONDS));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private static void drain(ExecutorService executor) {
+        executor.shutdown();
+        try {
+            if (!executor.awaitTermination(DRAIN_SECONDS, TimeUnit.SECONDS)) {
+                executor.shutdownNow();
+            }
+        } catch (InterruptedException e) {
+            executor.shutdownNow();
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Undoes the steps of a failed start, the last one first. */
+    private static final class Undo implements AutoCloseable {
+        private final ArrayDeque<Runnable> steps = new ArrayDeque<>();
+
+        void add(Runnable step) {
+            steps.push(step);
+        }
+
+        void keep() {
+            steps.clear();
+        }
+
+        @Override
+        public void close() {
+            steps.forEach(Runnable::run);
+        }
+    }
+}

@@ -1,0 +1,539 @@
+package io.raftqueue.internal.replica.runtime;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.MemberStatus;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeListener;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.Role;
+import io.raftqueue.internal.jgroups.RaftChannel;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.net.PeerMessage.Admin;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.replica.ReplicaEvents;
+import io.raftqueue.internal.replica.ReplicaFacade;
+import io.raftqueue.internal.replica.call.ClientSession.Submission;
+import io.raftqueue.internal.replica.call.HeapRoom;
+import io.raftqueue.internal.replica.call.OpenCall;
+import io.raftqueue.internal.replica.status.ClusterEventLog;
+import io.raftqueue.internal.replica.status.DeadLetterNews;
+import io.raftqueue.internal.replica.status.FullQueues;
+import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.tls.NodeTls;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A replica on real disks, sockets and threads: a {@link ReplicaFacade} in the JGroups stack of {@link ReplicaStack}. */
+final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
+    private static final Logger LOG = LoggerFactory.getLogger(RunningReplica.class);
+    private static final long TICK_MILLIS = 20;
+    private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
+    private static final long MEMBERSHIP_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(30);
+
+    private final List<NodeListener> listeners;
+    final ReplicaStack stack;
+    final ReplicaFacade core;
+    private final PublishedStatus published;
+    private final Lifecycle lifecycle;
+    private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
+    /** Ends the calls whose deadline has passed, whatever the raft thread does. */
+    private final ScheduledThreadPoolExecutor deadlines;
+
+    private final NodeOptions options;
+    private final FullQueues fullQueues = new FullQueues();
+    private final DeadLetterNews deadLetters = new DeadLetterNews();
+    private final ClusterEventLog watch;
+    private final AtomicBoolean callsEnded = new AtomicBoolean();
+
+    RunningReplica(NodeOptions options) {
+        this.listeners = options.listeners();
+        this.stack =
+                Uninterruptible.supply("raftqueue-start", () -> ReplicaStack.open(options, this, this, this::fail));
+        this.core = stack.core;
+        this.options = options;
+        this.published = core.status();
+        this.lifecycle = published.lifecycle();
+        Uninterruptible.run("raftqueue-start", this::connect);
+        this.deadlines = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-deadlines-" + id()));
+        var unused = deadlines.scheduleWithFixedDelay(
+                () -> stack.endAtAnError(() -> core.calls().tick(System.nanoTime(), this::situation)),
+                TICK_MILLIS,
+                TICK_MILLIS,
+                TimeUnit.MILLISECONDS);
+        awaitFirstStatus();
+        this.watch = new ClusterEventLog(id(), published::status, stack::trouble, this::look, System::nanoTime);
+        watch.start();
+    }
+
+    private void look(NodeStatus status) {
+        long now = System.nanoTime();
+        core.checkClocks(status, System.currentTimeMillis(), now);
+        fullQueues.look(status, core.allFigures(), now);
+        deadLetters.look(status, core.allFigures(), now);
+    }
+
+    private void connect() {
+        try {
+            stack.connect();
+        } catch (RuntimeException e) {
+            stack.close();
+            throw e;
+        }
+    }
+
+    @Override
+    public void start() {
+        stack.raft.start(id(), core.processor());
+    }
+
+    @Override
+    public void stop() {
+        stack.raft.stop();
+        if (!lifecycle.isClosing()) { // so that no caller waits for a node that only seems to run
+            fail(new IllegalStateException("its JGroups channel was closed"));
+        }
+    }
+
+    /**
+     * Waits until the status shows what the directory says: before that, a member would look like a node without a
+     * cluster.
+     */
+    private void awaitFirstStatus() {
+        CompletableFuture<Void> known = new CompletableFuture<>();
+        Runnable post = () -> {
+            core.publishStatus(System.nanoTime(), true);
+            known.complete(null);
+        };
+        stack.raft.execute(post, () -> known.complete(null));
+        known.join();
+    }
+
+    @Override
+    public void batchEnded(long now) {
+        core.publishStatus(now, false);
+        String disk = core.diskNews();
+        if (disk != null) {
+            tell(l -> l.diskTrouble(disk));
+        }
+    }
+
+    @Override
+    public String id() {
+        return stack.id();
+    }
+
+    @Override
+    public @Nullable NodeTls tls() {
+        return stack.tls;
+    }
+
+    @Override
+    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
+        long growth = HeapRoom.growth(command, core::figures);
+        return enter(submission(command, growth, late, deadlineNanos), core.refusal(command, growth), core::submit);
+    }
+
+    private static Submission submission(
+            Command command, long growth, Consumer<@Nullable Result> late, long deadlineNanos) {
+        command.checkNames();
+        return new Submission(command, growth, new CompletableFuture<>(), late, deadlineNanos, System.nanoTime());
+    }
+
+    @Override
+    public List<CompletableFuture<Result>> submitTogether(List<Command> commands, long deadlineNanos) {
+        List<CompletableFuture<Result>> answers = new ArrayList<>(commands.size());
+        List<Submission> admitted = new ArrayList<>(commands.size());
+        for (Command command : commands) {
+            long growth = HeapRoom.growth(command, core::figures);
+            Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
+            answers.add(call.caller);
+            if (admits(call, core.refusal(command, growth))) {
+                admitted.add(call);
+            }
+        }
+        stack.raft.execute(() -> admitted.forEach(core::submit), () -> admitted.forEach(this::dropped));
+        return answers;
+    }
+
+    /**
+     * Hands a call to the raft thread, unless it is refused.
+     *
+     * @param task receives the call there, and begins or queues it
+     */
+    private <T, C extends OpenCall<T>> CompletableFuture<T> enter(
+            C call, @Nullable RaftQueueException refusal, Consumer<C> task) {
+        if (admits(call, refusal)) {
+            stack.raft.execute(() -> task.accept(call), () -> dropped(call));
+        }
+        return call.caller;
+    }
+
+    /** Whether the call may begin. If not, it has failed. */
+    private boolean admits(OpenCall<?> call, @Nullable RaftQueueException refusal) {
+        if (lifecycle.isClosing() || lifecycle.failure() != null) {
+            call.caller.completeExceptionally(ended());
+        } else if (refusal != null) {
+            call.caller.completeExceptionally(refusal);
+        } else {
+            return core.calls().enter(call);
+        }
+        return false;
+    }
+
+    /** The raft thread ended before it came to this call. */
+    private void dropped(OpenCall<?> call) {
+        call.refuse(ended());
+    }
+
+    @Override
+    public <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
+        return stack.channel.unwrap(type, callbacks);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> append(byte[] batch) {
+        // Its sender, epoch and serial are ignored: the state would refuse them, or take them for those of this node.
+        List<Command> commands = CommandCodec.decode(batch).commands();
+        RuntimeException refusal = EngineBatch.refusal(commands, options);
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        Role role = status().role();
+        if (role != Role.LEADER) { // as in jgroups-raft, whose programs may count on it
+            return CompletableFuture.failedFuture(
+                    role == Role.SHUTDOWN
+                            ? ended()
+                            : new NoLeaderException("not applied: not leader (" + situation() + ")"));
+        }
+        return EngineBatch.answer(
+                submitTogether(commands, System.nanoTime() + options.deadline().toNanos()));
+    }
+
+    @Override
+    public CompletableFuture<byte[]> state() {
+        return read(core::encodeState);
+    }
+
+    /** Reads on the raft thread what only that thread may read. */
+    private <T> CompletableFuture<T> read(Supplier<T> reading) {
+        long now = System.nanoTime();
+        long deadline = now + options.deadline().toNanos();
+        return enter(OpenCall.<T>read(new CompletableFuture<>(), deadline, now), null, call -> {
+            if (call.begin()) {
+                call.caller.complete(reading.get());
+            }
+        });
+    }
+
+    @Override
+    public int formatLevel() {
+        return core.formatLevel();
+    }
+
+    @Override
+    public CompletableFuture<Void> readBarrier(long deadlineNanos) {
+        return enter(
+                OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime()),
+                core.refusal(null, 0),
+                core::readBarrier);
+    }
+
+    @Override
+    public String situation() {
+        return published.situation();
+    }
+
+    /** The exception for calls after the end of this replica. */
+    private RaftQueueException ended() {
+        Throwable cause = lifecycle.failure();
+        return cause != null
+                ? new NodeFailedException(
+                        "not applied: node " + id() + " stopped: " + cause.getMessage()
+                                + "; close it, mend the cause and start it again",
+                        cause)
+                : new ClosedException("not applied: node " + id() + " is closed");
+    }
+
+    @Override
+    public @Nullable QueueFigures figures(String queue) {
+        return core.figures(queue);
+    }
+
+    @Override
+    public List<QueueFigures> allFigures() {
+        return core.allFigures();
+    }
+
+    @Override
+    public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
+        return read(() -> core.messages(queue, states, fromId, limit));
+    }
+
+    @Override
+    public long secret() {
+        return core.secret();
+    }
+
+    @Override
+    public MessageBody body(long queueUid, long id) {
+        byte[] stored = stack.log.body(queueUid, id);
+        if (stored == null) {
+            throw new IllegalStateException("the body of message " + id + " is no longer stored on node " + id()
+                    + ": it was taken too long ago");
+        }
+        return MessageCodec.decode(stored);
+    }
+
+    @Override
+    public @Nullable MessageBody bodyAtHand(long queueUid, long id) {
+        byte[] stored = stack.log.bodyAtHand(queueUid, id);
+        return stored == null ? null : MessageCodec.decode(stored);
+    }
+
+    @Override
+    public void wereRead(Result.Taken taken) {
+        core.wereRead(taken);
+    }
+
+    @Override
+    public void onArrival(Consumer<String> listener) {
+        arrivals.add(listener);
+    }
+
+    @Override
+    public NodeStatus status() {
+        return published.status();
+    }
+
+    @Override
+    public boolean hasLeader() {
+        return published.hasLeader();
+    }
+
+    @Override
+    public void askToJoin(String raftAddress) {
+        HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH);
+        stack.raft.execute(() -> core.askToJoin(raftAddress), () -> {});
+    }
+
+    @Override
+    public CompletableFuture<JoinOutcome> join(String id, String raftAddress, long deadlineNanos) {
+        HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH);
+        Name.checkedNodeId(id);
+        return membership(Admin.Kind.JOIN, id, raftAddress, false, deadlineNanos);
+    }
+
+    @Override
+    public CompletableFuture<Void> remove(String id, boolean force, long deadlineNanos) {
+        Name.checkedNodeId(id);
+        return membership(Admin.Kind.REMOVE, id, "", force, deadlineNanos).thenApply(done -> null);
+    }
+
+    @Override
+    public void handOver(String id) {
+        stack.raft.execute(() -> core.handOver(id), () -> {});
+    }
+
+    private CompletableFuture<JoinOutcome> membership(
+            Admin.Kind kind, String id, String raftAddress, boolean force, long deadlineNanos) {
+        // At the deadline the raft thread fails the call and says how far it got. This later end is for a blocked raft
+        // thread.
+        long end = deadlineNanos + MEMBERSHIP_GRACE_NANOS;
+        var change =
+                new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
+        return enter(change, null, call -> {
+            if (call.begin()) {
+                core.changeMembership(kind, id, raftAddress, force, call.caller, deadlineNanos);
+            }
+        });
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshot() {
+        long now = System.nanoTime();
+        return enter(OpenCall.read(new CompletableFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
+            if (call.begin()) {
+                core.snapshot(call.caller);
+            }
+        });
+    }
+
+    @Override
+    public void backup(OutputStream to) throws IOException, InterruptedException {
+        core.backup(to, this::ended);
+    }
+
+    @Override
+    public void roleChanged(Role from, Role to, long term) {
+        core.publishStatus(System.nanoTime(), true);
+        stack.channel.roleChanged(to);
+        tell(l -> l.roleChanged(from, to, term));
+    }
+
+    @Override
+    public void leaderChanged(@Nullable String leaderId, long term) {
+        if (leaderId != null) {
+            published.countLeaderChange();
+        }
+        core.publishStatus(System.nanoTime(), true);
+        tell(l -> l.leaderChanged(leaderId, term));
+    }
+
+    @Override
+    public void membersChanged() {
+        core.publishStatus(System.nanoTime(), true);
+        List<MemberStatus> members = published.status().members();
+        tell(l -> l.membersChanged(members));
+    }
+
+    @Override
+    public void queuesChanged() {
+        tell(NodeListener::queuesChanged);
+    }
+
+    @Override
+    public void queueFull(String queue) {
+        tell(l -> l.queueFull(queue));
+    }
+
+    @Override
+    public void arrived(String queue) {
+        for (Consumer<String> listener : arrivals) {
+            try {
+                listener.accept(queue);
+            } catch (RuntimeException | Error e) {
+                LOG.error("a listener for messages of queue {} failed", queue, e);
+            }
+        }
+    }
+
+    /** Ends the raft thread, by an exception. */
+    @Override
+    public void fatal(RuntimeException cause) {
+        throw cause;
+    }
+
+    private void tell(Consumer<NodeListener> event) {
+        listeners.forEach(event);
+    }
+
+    /** The raft thread calls this before it ends, or the log does. */
+    private void fail(Throwable cause) {
+        if (!lifecycle.fail(cause)) {
+            return;
+        }
+        LOG.debug("node {} stops", id(), cause);
+        stack.abandon(() -> {
+            endCalls("this node stopped: " + cause.getMessage());
+            stack.forgetMistake(cause);
+            tell(l -> l.failed(cause));
+        });
+    }
+
+    /**
+     * Ends all calls once, though both closing and a failure may call this. The raft thread, which owned them, has
+     * ended.
+     */
+    private void endCalls(String why) {
+        if (!callsEnded.compareAndSet(false, true)) {
+            return;
+        }
+        core.endCalls(this::ended, why);
+        endForCallers();
+    }
+
+    /** The part of the end that needs nothing of the raft thread, which may still wait for the disk. */
+    private void endForCallers() {
+        core.calls().close(this::ended);
+        stack.channel.roleChanged(Role.SHUTDOWN);
+    }
+
+    @Override
+    public void close() {
+        close(true, CLOSE_PATIENCE);
+    }
+
+    @Override
+    public void crash() {
+        close(false, CLOSE_PATIENCE);
+    }
+
+    /** @param patience how long to wait for a disk that hangs; closing goes on without the caller then */
+    void close(boolean inGoodOrder, Duration patience) {
+        if (!lifecycle.beginClose()) {
+            lifecycle.awaitClosed();
+        } else if (stack.onTeardown()) {
+            end(inGoodOrder);
+        } else {
+            var inTime = new CompletableFuture<Boolean>();
+            var unused = deadlines.schedule(() -> inTime.complete(false), patience.toNanos(), TimeUnit.NANOSECONDS);
+            if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> end(inGoodOrder), inTime)) {
+                LOG.warn("node {} still waits for its disk; its directory is in use until that answers", id());
+                endForCallers();
+                lifecycle.finishClose();
+            }
+        }
+    }
+
+    private boolean end(boolean inGoodOrder) {
+        try {
+            if (inGoodOrder && lifecycle.failure() == null) {
+                leave();
+            }
+            watch.close();
+            stack.close();
+            return true;
+        } finally {
+            endCalls("this node was closed");
+            deadlines.shutdownNow();
+            lifecycle.finishClose();
+        }
+    }
+
+    /** Finishes calls in flight and hands leadership over, so that the others need no election timeout. */
+    private void leave() {
+        long deadline = System.nanoTime() + LEAVE_NANOS;
+        CompletableFuture<Void> left = new CompletableFuture<>();
+        stack.raft.execute(() -> stack.leaveBy(deadline, left), () -> left.complete(null));
+        try {
+            // Not orTimeout: its thread in the JDK would keep the class loader of the first caller in memory.
+            left.get(LEAVE_NANOS + TimeUnit.SECONDS.toNanos(1), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException | ExecutionException late) {
+            LOG.debug("node {} ends without having left in good order", id(), late);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

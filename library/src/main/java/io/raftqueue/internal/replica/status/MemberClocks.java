@@ -1,0 +1,123 @@
+package io.raftqueue.internal.replica.status;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.MemberStatus;
+import io.raftqueue.NodeStatus;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs which member has a wrong wall clock, and when all agree again. Each message has the time of its send by the
+ * clock of the member that sent it, so nothing more is sent between members for this. A message that had to wait looks
+ * like one of a clock that is behind: therefore the message that waited least counts, of two stretches of time.
+ */
+public final class MemberClocks {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberClocks.class);
+    private static final long STRETCH_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long WRONG_MILLIS = 5_000;
+    /** Less than {@link #WRONG_MILLIS}, so that a clock near that limit is not told again and again. */
+    private static final long RIGHT_MILLIS = 2_000;
+
+    private static final long SET_MILLIS = 1_000;
+
+    /** How far a wall clock is ahead of this machine's monotonic one, in milliseconds, by the messages of a stretch. */
+    private record Stretch(long begin, long ahead) {}
+
+    /** Two stretches of each member, the newer one first. */
+    @GuardedBy("this")
+    private final Map<String, List<Stretch>> heard = new HashMap<>();
+
+    /** How far this node's wall clock was ahead of its monotonic one when {@link #heard} began. */
+    @GuardedBy("this")
+    private long ownThen;
+
+    /** Members whose clocks were told to be wrong. */
+    @GuardedBy("this")
+    private Set<String> told = Set.of();
+
+    /** Another member sent a message at this time by its clock. It arrived now. */
+    public synchronized void sent(String member, long sentAtMillis, long now) {
+        long ahead = sentAtMillis - TimeUnit.NANOSECONDS.toMillis(now);
+        heard.merge(member, List.of(new Stretch(now, ahead)), (stretches, one) -> {
+            Stretch newest = stretches.get(0);
+            if (now - newest.begin() >= STRETCH_NANOS) {
+                return List.of(one.get(0), newest);
+            }
+            var longer = new Stretch(newest.begin(), Math.max(newest.ahead(), ahead));
+            return stretches.size() == 1 ? List.of(longer) : List.of(longer, stretches.get(1));
+        });
+    }
+
+    public void look(NodeStatus status, long wallMillis, long now) {
+        lines(status, wallMillis - TimeUnit.NANOSECONDS.toMillis(now)).forEach(LOG::warn);
+    }
+
+    /** @param own how far this node's wall clock is ahead of its monotonic one */
+    private synchronized List<String> lines(NodeStatus status, long own) {
+        Set<String> members = status.members().stream().map(MemberStatus::id).collect(Collectors.toSet());
+        heard.keySet().retainAll(members);
+        if (Math.abs(own - ownThen) > SET_MILLIS) {
+            ownThen = own;
+            heard.clear(); // the clock was set, or the machine slept, and its monotonic clock with it
+        }
+        Map<String, Long> clocks = new TreeMap<>();
+        heard.forEach((member, stretches) -> {
+            if (stretches.size() == 2) {
+                clocks.put(
+                        member,
+                        Math.max(stretches.get(0).ahead(), stretches.get(1).ahead()));
+            }
+        });
+        if (clocks.isEmpty()) {
+            return List.of();
+        }
+        clocks.put(status.id(), own);
+        long usual = own;
+        List<String> right = agreeing(clocks, own);
+        for (long other : clocks.values()) {
+            List<String> agreeing = agreeing(clocks, other);
+            if (agreeing.size() > right.size()) {
+                usual = other;
+                right = agreeing;
+            }
+        }
+        List<String> lines = new ArrayList<>();
+        Set<String> wrong = new HashSet<>(told);
+        wrong.removeIf(member -> clocks.containsKey(member) || !members.contains(member));
+        for (Map.Entry<String, Long> clock : clocks.entrySet()) {
+            String member = clock.getKey();
+            long ahead = clock.getValue() - usual;
+            if (Math.abs(ahead) > (told.contains(member) ? RIGHT_MILLIS : WRONG_MILLIS)) {
+                wrong.add(member);
+                if (!told.contains(member)) {
+                    lines.add("the clock of " + member + " is " + Math.abs(ahead) / 1_000 + " s "
+                            + (ahead > 0 ? "ahead of" : "behind") + " that of " + String.join(" and ", right)
+                            + ": correct the one that is wrong, and let NTP keep it right; sentAt and the age of"
+                            + " messages are wrong by as much");
+                }
+            }
+        }
+        if (wrong.isEmpty() && !told.isEmpty()) {
+            lines.add("the clocks of " + String.join(" and ", clocks.keySet()) + " agree again");
+        }
+        told = wrong;
+        return lines;
+    }
+
+    /** The members whose clocks show about the same. */
+    private static List<String> agreeing(Map<String, Long> clocks, long clock) {
+        return clocks.entrySet().stream()
+                .filter(each -> Math.abs(each.getValue() - clock) <= WRONG_MILLIS)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+}

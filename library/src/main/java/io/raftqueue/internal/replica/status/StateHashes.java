@@ -1,0 +1,63 @@
+package io.raftqueue.internal.replica.status;
+
+import io.raftqueue.internal.queue.QueueState;
+import java.util.concurrent.TimeUnit;
+
+/** Hashes the replicated state now and then, so that people can compare members. Owned by the raft thread. */
+final class StateHashes {
+    /** The shortest time between two hashes of the state: their cost grows with the number of queues. */
+    private static final long HASH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * A large state is hashed less often, at most for a hundredth of the time, because nothing is applied meanwhile.
+     */
+    private static final long HASH_SHARE = 100;
+
+    /** Another thread hashes a state with more messages and keys than this, which takes more than about 10 ms. */
+    private static final long MANY = 20_000;
+
+    /** The hash of the state after this entry. */
+    record StateHash(long index, long hash) {}
+
+    private final StatusSource source;
+    private volatile StateHash newest = new StateHash(0, 0);
+    private long hashedAt;
+    private long hashPause = HASH_NANOS;
+    private boolean hashing;
+
+    StateHashes(StatusSource source) {
+        this.source = source;
+    }
+
+    /** Any thread may call this. */
+    StateHash newest() {
+        return newest;
+    }
+
+    /** Once a second while entries are applied, and once after the last one: then all members show the same hash. */
+    void tick(long now) {
+        QueueState state = source.state();
+        long index = state.appliedIndex();
+        if (hashing || index == newest.index() || now - hashedAt < hashPause) {
+            return;
+        }
+        hashedAt = now;
+        if (state.tracked() + state.keys() <= MANY) {
+            hashed(index, state.hash());
+            return;
+        }
+        hashing = true;
+        source.hashInBackground((hash, failure) -> {
+            hashing = false;
+            if (failure != null) {
+                throw new IllegalStateException("cannot hash the state at index " + index, failure);
+            }
+            hashed(index, hash);
+        });
+    }
+
+    private void hashed(long index, long hash) {
+        newest = new StateHash(index, hash);
+        hashPause = Math.max(HASH_NANOS, HASH_SHARE * (source.nanoTime() - hashedAt));
+    }
+}

@@ -1,0 +1,56 @@
+package io.raftqueue.internal.replica.status;
+
+import io.raftqueue.internal.log.DiskFigures;
+import io.raftqueue.internal.membership.LocalNode;
+import io.raftqueue.internal.net.PeerNetwork;
+import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.QueueState;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** What the status of a node is made from. Any thread may call a method, unless it says otherwise. */
+public interface StatusSource {
+    /** The log and the disk that holds it. */
+    record Storage(long snapshotIndex, long snapshotTerm, long logBytes, DiskFigures disk) {}
+
+    /** On the raft thread. */
+    Facts facts(long now);
+
+    /** Whether this member knows a leader other than itself. On the raft thread. */
+    boolean followsLeader();
+
+    /** Makes a linearizable read, as a caller would. On the raft thread. */
+    void probeLeader(CompletableFuture<Void> answer, long deadline, long now);
+
+    /** The applied state. On the raft thread. */
+    QueueState state();
+
+    /** Hashes the state on another thread, while nothing is applied. Called, and calls back, on the raft thread. */
+    void hashInBackground(BiConsumer<Long, @Nullable Throwable> done);
+
+    LocalNode self();
+
+    PeerNetwork network();
+
+    long nanoTime();
+
+    /** How long the raft thread has not run, if that makes the node unresponsive; else 0. */
+    long ongoingStallMillis(long now);
+
+    /** Whether the cluster has yet to record this node's new address. */
+    boolean isMoving();
+
+    /** Why this address cannot be reached; null if no problem is known. */
+    @Nullable
+    String connectionProblem(String raftAddress);
+
+    List<QueueFigures> queues();
+
+    Storage storage();
+
+    LatencyHistogram commitLatency();
+
+    LatencyHistogram fsyncLatency();
+}

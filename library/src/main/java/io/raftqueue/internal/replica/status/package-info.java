@@ -1,0 +1,14 @@
+/**
+ * What a node reports about itself: status, readiness, metrics and log lines for operators. This package knows its
+ * replica only as a {@code StatusSource}.
+ *
+ * <p>The raft thread publishes {@code Facts} through {@code PublishedStatus}, which adds {@code Readiness},
+ * {@code NodeMetrics} and {@code StateHashes}. {@code ClusterEventLog}, {@code MemberClocks}, {@code FullQueues} and
+ * {@code DeadLetterNews} log what changes.
+ *
+ * <p>Invariant: reading the status never waits for the raft thread, so a stalled node can still report its stall.
+ */
+@NullMarked
+package io.raftqueue.internal.replica.status;
+
+import org.jspecify.annotations.NullMarked;

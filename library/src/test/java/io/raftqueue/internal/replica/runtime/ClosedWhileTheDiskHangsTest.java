@@ -1,0 +1,90 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.replica.call.OpenCall;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jgroups.protocols.raft.Role;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When {@code close} has returned, the node has ended for its program, though its disk still hangs. */
+@Timeout(60)
+class ClosedWhileTheDiskHangsTest {
+    private static final Duration PATIENCE = Duration.ofMillis(50);
+
+    private final CompletableFuture<Void> disk = new CompletableFuture<>();
+    private RunningReplica replica;
+    private RaftHandle handle;
+
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void leadAndHang() {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        replica = ReplicasFixture.start("hanging", directory, new Begin.Standalone(), address, List.of());
+        handle = replica.unwrap(RaftHandle.class, Runnable::run);
+        replica.readBarrier(ReplicasFixture.in(Duration.ofMinutes(1))).join();
+        var hangs = new CompletableFuture<Void>();
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            hangs.complete(null);
+            disk.join();
+        });
+        hangs.join();
+    }
+
+    @AfterEach
+    void answerAndEnd() {
+        disk.complete(null);
+        await().atMost(Duration.ofSeconds(50))
+                .until(() -> Thread.getAllStackTraces().keySet().stream()
+                        .noneMatch(thread -> thread.getName().startsWith("raftqueue-close-hanging")));
+    }
+
+    /** A backup waits for such a snapshot. */
+    @Test
+    void aCallWithoutADeadlineEnds() {
+        CompletableFuture<Void> snapshot = replica.snapshot();
+
+        replica.close(false, PATIENCE);
+
+        assertThat(snapshot).isCompletedExceptionally();
+    }
+
+    @Test
+    void aCallThatIsToldNotAppliedNeverBegins() {
+        var call = new OpenCall<Void>(
+                new CompletableFuture<>(), ignored -> {}, 0, true, ReplicasFixture.in(Duration.ofMinutes(1)), 0);
+        replica.core.calls().enter(call);
+
+        replica.close(false, PATIENCE);
+
+        assertThat(call.caller).isCompletedExceptionally();
+        assertThat(call.begin()).isFalse();
+    }
+
+    /** Else the program goes on with what only a leader may do, beside the next leader. */
+    @Test
+    void aRoleListenerHearsThatItNoLongerLeads() {
+        List<Role> roles = new CopyOnWriteArrayList<>();
+        handle.addRoleListener(roles::add);
+
+        replica.close(false, PATIENCE);
+
+        assertThat(roles).containsExactly(Role.Follower);
+        answerAndEnd();
+        assertThat(roles).containsExactly(Role.Follower);
+    }
+}

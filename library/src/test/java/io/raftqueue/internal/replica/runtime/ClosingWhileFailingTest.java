@@ -1,0 +1,218 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeListener;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.Role;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.replica.call.OpenCalls;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.AbstractSet;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Closing and failing both end the calls of a node. When they meet, each call ends, and is told so once. */
+@Timeout(180)
+class ClosingWhileFailingTest {
+    private static final int CALLS = 50_000;
+    private static final int ROUNDS = 20;
+
+    @TempDir
+    Path directory;
+
+    private final AtomicInteger failures = new AtomicInteger();
+    private final AtomicInteger late = new AtomicInteger();
+
+    /** One of three members, the others of which are nowhere: whatever is asked of it waits. */
+    private RunningReplica alone() {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        return ReplicasFixture.start(
+                "node01",
+                directory,
+                new Begin.Members(List.of("node01=" + address, "node02=localhost:1", "node03=localhost:2")),
+                address,
+                List.of(new NodeListener() {
+                    @Override
+                    public void failed(Throwable cause) {
+                        failures.incrementAndGet();
+                    }
+                }));
+    }
+
+    private static boolean isStopping() {
+        return Thread.getAllStackTraces().values().stream()
+                .flatMap(Stream::of)
+                .anyMatch(frame -> frame.getClassName().equals(RaftThread.class.getName())
+                        && frame.getMethodName().equals("stop"));
+    }
+
+    @Test
+    void eachCallEndsOnce() throws Exception {
+        RunningReplica replica = alone();
+        List<CompletableFuture<Result>> calls = new ArrayList<>();
+        for (int i = 0; i < CALLS; i++) {
+            calls.add(replica.submit(
+                    new Command.Purge(ReplicasFixture.QUEUE),
+                    ReplicasFixture.in(Duration.ofHours(1)),
+                    result -> late.incrementAndGet()));
+        }
+        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            begun.complete(null);
+            await().pollInterval(Duration.ofMillis(1)).until(ClosingWhileFailingTest::isStopping);
+            throw new IllegalStateException("broken while it is being closed");
+        });
+        begun.get(60, TimeUnit.SECONDS);
+        CompletableFuture.runAsync(replica::crash).get(60, TimeUnit.SECONDS);
+
+        assertThat(calls).allMatch(CompletableFuture::isDone);
+        assertThatThrownBy(calls.get(0)::join).hasCauseInstanceOf(RaftQueueException.class);
+        assertThat(late).hasValue(0);
+        assertThat(failures).hasValue(1);
+    }
+
+    @Test
+    void theCallThatBreaksTheNodeEndsToo() throws Exception {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
+        replica.submit(
+                        new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")),
+                        ReplicasFixture.in(Duration.ofMinutes(1)))
+                .join();
+        CompletableFuture<Replica.Messages> call = replica.messages(
+                ReplicasFixture.QUEUE,
+                new AbstractSet<StoredState>() {
+                    @Override
+                    public Iterator<StoredState> iterator() {
+                        throw new IllegalStateException("broken");
+                    }
+
+                    @Override
+                    public int size() {
+                        return 1;
+                    }
+                },
+                0,
+                1);
+        await().until(() -> replica.status().role() == Role.SHUTDOWN);
+        CompletableFuture.runAsync(replica::crash).get(60, TimeUnit.SECONDS);
+        assertThat(call).isCompletedExceptionally();
+    }
+
+    @Test
+    void closingReturnsThoughTheDiskHangsAndEndsWhenItAnswers() throws Exception {
+        RunningReplica replica = alone();
+        var disk = new CompletableFuture<Void>();
+        CompletableFuture<Void> call = replica.readBarrier(ReplicasFixture.in(Duration.ofHours(1)));
+        var hangs = new CompletableFuture<Void>();
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            hangs.complete(null);
+            disk.join();
+        });
+        hangs.join();
+        try {
+            CompletableFuture.runAsync(() -> {
+                        replica.close(false, Duration.ofMillis(50));
+                        replica.close();
+                    })
+                    .get(20, TimeUnit.SECONDS);
+            assertThatThrownBy(this::alone).hasMessageContaining("in use");
+        } finally {
+            disk.complete(null);
+        }
+        assertThatThrownBy(call::join).hasCauseInstanceOf(RaftQueueException.class);
+        await().atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("in use"))
+                .until(() -> {
+                    alone().crash();
+                    return true;
+                });
+    }
+
+    /** Whoever calls just then must not take it for a node that somebody closed. */
+    @Test
+    void aCallAtTheMomentOfTheFailureIsToldOfTheFailure() {
+        Set<Class<?>> heard = ConcurrentHashMap.newKeySet();
+        for (int round = 0; round < ROUNDS; round++) {
+            RunningReplica replica = ReplicasFixture.start(
+                    "node01",
+                    directory.resolve("round" + round),
+                    new Begin.AwaitJoin(),
+                    ReplicasFixture.freeAddresses(1).get(0),
+                    List.of());
+            CompletableFuture<?> caller = CompletableFuture.runAsync(() -> {
+                CompletableFuture<Void> call;
+                do {
+                    call = replica.readBarrier(ReplicasFixture.in(Duration.ofMinutes(1)));
+                } while (!call.isCompletedExceptionally());
+                call.handle((done, why) -> heard.add(why.getClass())).join();
+            });
+            CoreProbe.environment(replica.core).raftThread().accept(() -> {
+                throw new IllegalStateException("broken while it is called");
+            });
+            caller.join();
+            replica.crash();
+        }
+        assertThat(heard).containsExactly(NodeFailedException.class);
+    }
+
+    /** A program may try again and again, and other nodes of its JVM need the heap. */
+    @Test
+    void whoCallsAnEndedNodeForLongHearsWhyAndTakesNoHeap() {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
+        CoreProbe.environment(replica.core).raftThread().accept(() -> {
+            throw new IllegalStateException("broken");
+        });
+        await().until(() -> replica.status().role() == Role.SHUTDOWN);
+        assertThat(lastOfMany(replica)).isInstanceOf(NodeFailedException.class);
+        assertThat(CoreProbe.heapUnderWay(replica.core)).isZero();
+        replica.crash();
+    }
+
+    private static Throwable lastOfMany(RunningReplica replica) {
+        var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
+        CompletableFuture<Result> last = new CompletableFuture<>();
+        for (int i = 0; i <= OpenCalls.MAX_WAITING; i++) {
+            last = replica.submit(send, ReplicasFixture.in(Duration.ofMinutes(1)));
+        }
+        return last.handle((done, why) -> why).join();
+    }
+
+    /** The leader goes on with it. */
+    @Test
+    void aChangeOfMembersThatWasSentToTheLeaderIsNotCalledNotApplied() {
+        try (var cluster = new ReplicasFixture(directory, 3)) {
+            int follower = cluster.follower();
+            RunningReplica asked = cluster.replica(follower);
+            await().until(asked::hasLeader);
+            CompletableFuture<?> join = asked.join(
+                    "node04", ReplicasFixture.freeAddresses(1).get(0), ReplicasFixture.in(Duration.ofMinutes(1)));
+            CompletableFuture.runAsync(
+                            () -> {}, CoreProbe.environment(asked.core).raftThread()::accept)
+                    .join(); // it was sent
+            cluster.kill(follower);
+            assertThatThrownBy(join::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        }
+    }
+}

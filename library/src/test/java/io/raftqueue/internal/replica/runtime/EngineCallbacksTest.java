@@ -1,0 +1,198 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static io.raftqueue.Role.CANDIDATE;
+import static io.raftqueue.Role.FOLLOWER;
+import static io.raftqueue.Role.LEADER;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.RaftNode;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.replica.CoreProbe;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.core.ConditionFactory;
+import org.jgroups.protocols.raft.RAFT.RoleChange;
+import org.jgroups.protocols.raft.Role;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Whatever a program does with a {@code RaftHandle}, in its callbacks too: each call ends, and the node is not held up. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class EngineCallbacksTest {
+    private static final Duration USUAL = Duration.ofSeconds(10);
+
+    private final ConditionFactory soon = await().pollInterval(Duration.ofMillis(5));
+    private final CompletableFuture<Void> disk = new CompletableFuture<>();
+    private final List<Role> roles = new CopyOnWriteArrayList<>();
+    private RunningReplica replica;
+    private RaftNode node;
+    private RaftHandle handle;
+
+    @TempDir
+    Path directory;
+
+    private void start(Duration timeout, long watermark) throws InterruptedException {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        var options = new NodeOptions(
+                "node01",
+                directory,
+                new Begin.Standalone(),
+                address,
+                null,
+                "",
+                timeout,
+                1 << 20,
+                16 << 20,
+                watermark,
+                false,
+                false,
+                List.of());
+        node = ReplicatedNode.over(options, given -> replica = new RunningReplica(given));
+        node.awaitReady(USUAL);
+        handle = node.unwrap(RaftHandle.class);
+    }
+
+    @AfterEach
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void close() {
+        disk.complete(null);
+        node.close();
+    }
+
+    private CompletableFuture<byte[]> set() {
+        var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
+        byte[] batch = CommandCodec.encode(new CommandBatch(new UUID(7, 7), 1, 1, List.of(send)));
+        return handle.raft().setAsync(batch, 0, batch.length, null);
+    }
+
+    private void onRaftThread(Runnable task) {
+        CoreProbe.environment(replica.core).raftThread().accept(task);
+    }
+
+    private void changes(io.raftqueue.Role from, io.raftqueue.Role to) {
+        onRaftThread(() -> replica.roleChanged(from, to, 1));
+    }
+
+    @Test
+    void aCallbackMayCallAgainAndCloseTheNode() throws InterruptedException {
+        start(USUAL, 0);
+        onRaftThread(disk::join); // so that the callback is there before the answer
+        CompletableFuture<Void> closed = set().thenRun(() -> {
+            set().join();
+            node.close();
+        });
+        disk.complete(null);
+
+        soon.until(closed::isDone);
+        assertThat(closed).isCompleted();
+        assertThatThrownBy(set()::join).hasCauseInstanceOf(ClosedException.class);
+    }
+
+    @Test
+    void aCallEndsAtTheDeadlineThoughTheDiskHangs() throws InterruptedException {
+        start(Duration.ofMillis(100), 0);
+        onRaftThread(disk::join);
+        CompletableFuture<byte[]> call = set();
+
+        soon.until(call::isDone);
+        assertThatThrownBy(call::join).hasCauseInstanceOf(NoLeaderException.class);
+        disk.complete(null);
+        node.awaitReady(USUAL);
+        assertThat(node.queues()).as("it was told: not applied").isEmpty();
+    }
+
+    @Test
+    void aDiskThatIsNearlyFullTakesNoSends() throws InterruptedException {
+        start(USUAL, Long.MAX_VALUE / 2);
+        soon.until(() -> !"".equals(node.status().stats().get("sends_refused")));
+
+        assertThatThrownBy(set()::join).hasCauseInstanceOf(StorageFullException.class);
+    }
+
+    @Test
+    void aRoleListenerMayCallAndCloseTheNode() throws InterruptedException {
+        start(USUAL, 0);
+        handle.addRoleListener(role -> {
+            set().join();
+            node.close();
+            roles.add(role);
+        });
+        changes(LEADER, FOLLOWER);
+
+        soon.until(() -> roles.contains(Role.Follower));
+    }
+
+    @Test
+    void aRoleListenerMayRemoveItself() throws InterruptedException {
+        start(USUAL, 0);
+        handle.addRoleListener(new RoleChange() {
+            @Override
+            public void roleChanged(Role role) {
+                handle.removeRoleListener(this);
+            }
+        });
+        handle.addRoleListener(role -> {}).addRoleListener(roles::add);
+        changes(LEADER, FOLLOWER);
+
+        soon.until(() -> !roles.isEmpty() || node.status().failed());
+        assertThat(node.status().failed()).isFalse();
+    }
+
+    /** A candidate is a follower to jgroups-raft. */
+    @Test
+    void aRoleListenerHearsOnlyChangesAndInOrder() throws InterruptedException {
+        start(USUAL, 0);
+        handle.addRoleListener(roles::add);
+        changes(LEADER, FOLLOWER);
+        changes(FOLLOWER, CANDIDATE);
+        changes(CANDIDATE, LEADER);
+
+        soon.until(() -> roles.contains(Role.Leader));
+        assertThat(roles).containsExactly(Role.Follower, Role.Leader);
+    }
+
+    /** Else the program would go on with what only a leader may do. */
+    @Test
+    void aRoleListenerHearsThatAFailedNodeNoLongerLeads() throws InterruptedException {
+        start(USUAL, 0);
+        handle.addRoleListener(roles::add);
+        onRaftThread(() -> {
+            throw new IllegalStateException("broken");
+        });
+
+        soon.until(() -> roles.contains(Role.Follower));
+    }
+
+    /** That is how a program for jgroups-raft ends. */
+    @Test
+    void closingTheChannelStopsTheNodeAndEndsItsCalls() throws InterruptedException {
+        start(USUAL, 0);
+        var waiting = node.queue("empty", PayloadCodec.string()).pollAsync(Duration.ofHours(1));
+        node.awaitReady(USUAL);
+        handle.channel().close();
+
+        soon.until(waiting::isDone);
+        assertThatThrownBy(waiting::join).hasCauseInstanceOf(NodeFailedException.class);
+        assertThat(node.status().notReady()).singleElement().asString().contains("channel");
+        assertThat(handle.isLeader()).isFalse();
+    }
+}

@@ -1,0 +1,150 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.ResultCodec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jgroups.protocols.raft.Log;
+import org.jgroups.protocols.raft.LogEntries;
+import org.jgroups.protocols.raft.LogEntry;
+import org.jgroups.protocols.raft.Role;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What someone sees and can do who knows jgroups-raft's {@code RaftHandle}. */
+class EngineHandleTest {
+    @TempDir
+    Path directory;
+
+    private static RaftHandle handle(ReplicasFixture cluster, int member) {
+        return cluster.replica(member).unwrap(RaftHandle.class, Runnable::run);
+    }
+
+    @Test
+    void theEnginesOwnHandleWorksOnTheLeader() throws Exception {
+        try (var cluster = new ReplicasFixture(directory, 3)) {
+            int leader = cluster.awaitLeader();
+            byte[] batch = CommandCodec.encode(new CommandBatch(
+                    new UUID(7, 7), 1, 1, List.of(new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")))));
+            byte[] answer =
+                    handle(cluster, leader).setAsync(batch, 0, batch.length).get(60, TimeUnit.SECONDS);
+            assertThat(ResultCodec.decode(answer)).hasSize(1).first().isInstanceOf(Result.Sent.class);
+            assertThat(cluster.depth(cluster.follower())).isEqualTo(1);
+            assertThatThrownBy(() -> handle(cluster, cluster.follower())
+                            .setAsync(batch, 0, batch.length)
+                            .join())
+                    .isInstanceOf(CompletionException.class)
+                    .hasMessageContaining("not leader");
+            assertThatThrownBy(() -> handle(cluster, leader).getAsync(batch, 0, batch.length))
+                    .isInstanceOf(UnsupportedOperationException.class);
+            cluster.send(leader, "b").join();
+            assertThat(cluster.depth(leader)).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void whatItShowsIsTrue() throws Exception {
+        try (var cluster = new ReplicasFixture(directory, 3)) {
+            int leader = cluster.awaitLeader();
+            cluster.send(leader, "a").join();
+            RaftHandle own = handle(cluster, leader);
+            for (int i = 1; i <= 3; i++) {
+                RaftHandle handle = handle(cluster, i);
+                await().untilAsserted(() -> {
+                    assertThat(handle.leader()).isEqualTo(own.channel().getAddress());
+                    assertThat(handle.currentTerm())
+                            .isEqualTo(own.currentTerm())
+                            .isPositive();
+                    assertThat(handle.commitIndex())
+                            .isEqualTo(own.commitIndex())
+                            .isPositive();
+                });
+                assertThat(handle.isLeader()).isEqualTo(i == leader);
+                assertThat(handle.raft().members()).containsExactlyInAnyOrder("node01", "node02", "node03");
+            }
+            var state = new ByteArrayOutputStream();
+            own.stateMachine().writeContentTo(new DataOutputStream(state));
+            var in = new DataInputStream(new ByteArrayInputStream(state.toByteArray()));
+            QueueState read = QueueState.restore(in.readNBytes(in.readInt()));
+            assertThat(read.appliedIndex()).isPositive();
+            assertThat(in.read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void aListenerHearsWhoLeads() {
+        try (var cluster = new ReplicasFixture(directory, 3)) {
+            int leader = cluster.awaitLeader();
+            Queue<Role> roles = new ConcurrentLinkedQueue<>();
+            for (int i = 1; i <= 3; i++) {
+                if (i != leader) {
+                    handle(cluster, i).addRoleListener(roles::add);
+                }
+            }
+            cluster.close(leader);
+            await().until(() -> roles.contains(Role.Leader));
+        }
+    }
+
+    @Test
+    void theLogCanBeReadButNotChanged() {
+        try (var cluster = new ReplicasFixture(directory, 1)) {
+            int leader = cluster.awaitLeader();
+            cluster.send(leader, "a").join();
+            RaftHandle handle = handle(cluster, leader);
+            Log log = handle.log();
+            List<ThrowingCallable> changes = List.of(
+                    () -> log.deleteAllEntriesStartingFrom(1),
+                    () -> log.append(1, LogEntries.create(new LogEntry(1, new byte[1]))),
+                    () -> log.currentTerm(99),
+                    () -> log.votedFor(null),
+                    () -> log.commitIndex(1),
+                    () -> log.setSnapshot(ByteBuffer.allocate(1)),
+                    () -> log.truncate(1),
+                    () -> log.reinitializeTo(1, new LogEntry(1, new byte[1])),
+                    log::delete,
+                    log::close);
+
+            assertThat(changes)
+                    .allSatisfy(change -> assertThatThrownBy(change).hasMessageContaining("can only be read"));
+
+            cluster.send(leader, "b").join();
+            assertThat(cluster.depth(leader)).isEqualTo(2);
+            await().untilAsserted(() -> assertThat(log.commitIndex()).isEqualTo(log.lastAppended()));
+            assertThat(log.get(log.lastAppended()).term()).isEqualTo(handle.currentTerm());
+        }
+    }
+
+    @Test
+    void whatIsNotServedIsRefusedByName() {
+        try (var cluster = new ReplicasFixture(directory, 1)) {
+            RaftHandle handle = handle(cluster, cluster.awaitLeader());
+            assertThatThrownBy(handle::snapshot).hasMessageContaining("takes its snapshots itself");
+            assertThatThrownBy(handle.raft()::snapshotAsync).hasMessageContaining("takes its snapshots itself");
+            assertThatThrownBy(() -> handle.addServer("node04")).hasMessageContaining("RaftNode.join");
+            assertThatThrownBy(() -> handle.removeServer("node01")).hasMessageContaining("RaftNode.remove");
+            assertThatThrownBy(() -> handle.stateMachine().apply(new byte[1], 0, 1, true))
+                    .hasMessageContaining("RaftHandle.setAsync");
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.replica.CoreProbe;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A loop of {@code setAsync} is refused before the heap is full, as one of {@code sendAsync} is. So it has to be counted. */
+@Timeout(60)
+class EngineHeapTest {
+    private static final int BYTES = 500_000;
+
+    @Test
+    void aBatchThatWaitsCountsAsASendDoes(@TempDir Path directory) throws Exception {
+        try (var cluster = new ReplicasFixture(directory, 1)) {
+            RunningReplica replica = cluster.replica(cluster.awaitLeader());
+            var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a".repeat(BYTES)));
+            byte[] batch = CommandCodec.encode(new CommandBatch(new UUID(7, 7), 1, 1, List.of(send)));
+            var disk = new CompletableFuture<Void>();
+            CoreProbe.environment(replica.core).raftThread().accept(disk::join);
+            try {
+                var unused = replica.unwrap(RaftHandle.class, Runnable::run).setAsync(batch, 0, batch.length);
+
+                assertThat(CoreProbe.heapUnderWay(replica.core)).isGreaterThanOrEqualTo(BYTES);
+            } finally {
+                disk.complete(null);
+            }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.queue.Command;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jgroups.Address;
+import org.jgroups.protocols.raft.RAFT;
+import org.jgroups.raft.RaftHandle;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What {@code handle.raft()} inherits from jgroups-raft does no harm, and shows nothing false. */
+@Timeout(60)
+class EngineProtocolTest {
+    private static final String ID = "protocol";
+
+    private final String address = ReplicasFixture.freeAddresses(1).get(0);
+    private RunningReplica replica;
+    private RaftHandle handle;
+
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void startAndSend() {
+        replica = ReplicasFixture.start(ID, directory, new Begin.Standalone(), address, List.of());
+        handle = replica.unwrap(RaftHandle.class, Runnable::run);
+        var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
+        replica.submit(send, ReplicasFixture.in(Duration.ofSeconds(30))).join();
+    }
+
+    @AfterEach
+    void close() {
+        replica.close(true, Duration.ofSeconds(5));
+    }
+
+    private static long raftThreads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("raftqueue-raft-" + ID))
+                .count();
+    }
+
+    @Test
+    void startingItAgainMakesNoSecondRaftThread() {
+        long before = raftThreads();
+
+        assertThatThrownBy(handle.raft()::start).hasMessageContaining("starts once");
+
+        assertThat(raftThreads()).isEqualTo(before);
+    }
+
+    @Test
+    void aTermThatIsSetDoesNotKeepTheNodeFromStarting() {
+        assertThatThrownBy(() -> handle.raft().currentTerm(Long.MAX_VALUE)).hasMessageContaining("elections");
+        replica.close();
+
+        startAndSend();
+    }
+
+    @Test
+    void whatWouldChangeItsPlaceInTheClusterIsRefused() {
+        RAFT raft = handle.raft();
+        Address self = handle.channel().getAddress();
+        List<ThrowingCallable> changes = List.of(
+                () -> handle.raftId("A"),
+                () -> raft.log(handle.log()),
+                () -> raft.setMembers("A,B"),
+                () -> raft.setAsync(new byte[1], 0, 1, true, null),
+                raft::createNewTerm,
+                () -> raft.votedFor(self),
+                () -> raft.leader(self),
+                () -> raft.setLeaderAndTerm(self),
+                () -> raft.trySetLeaderAndTerm(self, 99));
+
+        assertThat(changes)
+                .allSatisfy(change -> assertThatThrownBy(change).isInstanceOf(UnsupportedOperationException.class));
+        assertThat(handle.raftId(ID).raftId()).isEqualTo(ID);
+    }
+
+    @Test
+    void whatItShowsIsTrue() {
+        RAFT raft = handle.raft();
+        raft.enableLogCache();
+
+        assertThat(raft.majority()).isEqualTo(1);
+        assertThat(raft.currentLogSize()).isPositive();
+        assertThat(raft.dumpLog()).startsWith("index=1,");
+        assertThat(raft.dumpLog(1)).hasLineCount(1);
+        assertThat(raft.toString()).contains(ID).doesNotContain("commit=0", "leader=null", "term=0");
+        await().untilAsserted(() -> assertThat(handle.log().commitIndex())
+                .isEqualTo(handle.commitIndex())
+                .isEqualTo(replica.stack.log.lastIndex()));
+        replica.close();
+        assertThat(handle.leader()).as("leader after its end").isNull();
+    }
+}

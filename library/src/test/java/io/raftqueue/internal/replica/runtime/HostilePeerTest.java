@@ -1,0 +1,167 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.MemberStatus;
+import io.raftqueue.internal.consensus.Configuration;
+import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.consensus.InternalEntryCodec;
+import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.consensus.RaftMessage;
+import io.raftqueue.internal.net.Frames;
+import io.raftqueue.internal.net.PeerCodec;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
+import io.raftqueue.internal.net.PeerMessage.Consensus;
+import io.raftqueue.internal.net.PeerMessage.Envelope;
+import io.raftqueue.internal.net.PeerMessage.Forward;
+import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.Hello;
+import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
+import io.raftqueue.internal.net.PeerMessage.Presence;
+import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
+import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
+import io.raftqueue.internal.replica.CoreProbe;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A peer that speaks the protocol, knows every name and number that can be asked for, and means harm. */
+@Timeout(180)
+class HostilePeerTest {
+    private static final int MESSAGES = Integer.getInteger("hostile.messages", 20_000);
+
+    @TempDir
+    Path directory;
+
+    private final Random random = new Random(Long.getLong("hostile.seed", 7));
+    private final List<UUID> members = new ArrayList<>();
+    private UUID cluster;
+    private long term;
+
+    private long number() {
+        return switch (random.nextInt(8)) {
+            case 0 -> -1;
+            case 1 -> 0;
+            case 2 -> 1;
+            case 3 -> Long.MAX_VALUE;
+            case 4 -> Long.MIN_VALUE;
+            case 5 -> term + 1;
+            case 6 -> random.nextLong();
+            default -> term;
+        };
+    }
+
+    private UUID somebody() {
+        int i = random.nextInt(members.size() + 2);
+        return i < members.size() ? members.get(i) : new UUID(4, i);
+    }
+
+    private RaftMessage raftMessage() {
+        byte[] payload = random.nextBoolean()
+                ? InternalEntryCodec.encode(new Configuration(
+                        cluster, List.of(new Member("ghost", somebody(), "localhost:1", "", random.nextBoolean()))))
+                : new byte[random.nextInt(20)];
+        long prev = number();
+        Entry entry = new Entry(prev + 1, number(), random.nextBoolean(), number(), payload);
+        return switch (random.nextInt(12)) {
+            case 0 -> new RaftMessage.PreVoteRequest(number(), number(), number());
+            case 1 -> new RaftMessage.PreVoteResponse(number(), number(), true);
+            case 2 -> new RaftMessage.VoteRequest(number(), number(), number(), random.nextBoolean());
+            case 3 -> new RaftMessage.VoteResponse(number(), true);
+            case 4 -> new RaftMessage.AppendRequest(number(), prev, number(), number(), number(), List.of());
+            case 5 -> new RaftMessage.AppendRequest(number(), prev, number(), number(), number(), List.of(entry));
+            case 6 -> new RaftMessage.AppendResponse(number(), number(), number());
+            case 7 -> new RaftMessage.AppendRefused(number(), number(), number(), number());
+            case 8 -> new RaftMessage.Heartbeat(number(), number(), number(), number());
+            case 9 -> new RaftMessage.HeartbeatResponse(number(), number(), number(), number());
+            case 10 -> new RaftMessage.TimeoutNow(number());
+            default -> new RaftMessage.ReadRequest(number(), number());
+        };
+    }
+
+    private PeerMessage message(UUID from, UUID to) {
+        return switch (random.nextInt(12)) {
+            case 0 -> new Forward(number(), number(), new byte[random.nextInt(50)]);
+            case 1 -> new ForwardRefused(number(), number());
+            case 2 -> new SnapshotChunk(number(), number(), number(), number(), random.nextBoolean(), new byte[9]);
+            case 3 -> new SnapshotProgress(number(), number(), random.nextBoolean());
+            case 4 -> new Hello("localhost:1");
+            case 5 ->
+                new HelloAnswer("ghost", "localhost:1", "", cluster, true, "node01", "localhost:1", "localhost:1");
+            case 6 -> new AdminAnswer(number(), AdminAnswer.Outcome.CONFLICT, "go away");
+            case 7 -> new Presence(random.nextBoolean());
+            case 8 ->
+                new InitialConfiguration(InternalEntryCodec.encode(
+                        new Configuration(cluster, List.of(new Member("ghost", from, "localhost:1", "", true)))));
+            default -> new Consensus(new io.raftqueue.internal.consensus.Envelope(cluster, from, to, raftMessage()));
+        };
+    }
+
+    private static void write(OutputStream out, byte[] payload) throws IOException {
+        ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + payload.length);
+        Frames.writeHeader(frame, payload);
+        out.write(frame.put(payload).array());
+    }
+
+    @Test
+    void stopsNobodyAndDeposesNobody() throws IOException {
+        try (var replicas = new ReplicasFixture(directory, 3)) {
+            int leader = replicas.awaitLeader();
+            for (int i = 1; i <= 3; i++) {
+                members.add(
+                        CoreProbe.environment(replicas.replica(i).core).self().incarnation());
+                replicas.send(i, "before").join();
+            }
+            // Nobody can speak in the name of a member that is heard.
+            await().until(() -> IntStream.rangeClosed(1, 3)
+                    .allMatch(
+                            i -> replicas.replica(i).status().members().stream().allMatch(MemberStatus::reachable)));
+            cluster = CoreProbe.membership(replicas.replica(leader).core)
+                    .cluster()
+                    .id();
+            term = term(replicas, leader);
+            for (int sent = 0; sent < MESSAGES; ) {
+                int to = 1 + random.nextInt(3);
+                try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), replicas.port(to))) {
+                    OutputStream out = socket.getOutputStream();
+                    out.write(Frames.greeting(random.nextLong()));
+                    for (int i = 0; i < 100; i++, sent++) {
+                        UUID from = somebody();
+                        UUID target = members.get(to - 1);
+                        write(
+                                out,
+                                PeerCodec.encode(new Envelope(
+                                        cluster, from, "ghost", "localhost:1", target, message(from, target))));
+                    }
+                } catch (IOException refused) {
+                    // It sent what no member sends.
+                }
+            }
+            for (int i = 1; i <= 3; i++) {
+                replicas.send(i, "after").join();
+                assertThat(replicas.replica(i).status().failed()).isFalse();
+                assertThat(term(replicas, i)).isEqualTo(term);
+                assertThat(replicas.replica(i).status().members()).hasSize(3);
+            }
+            assertThat(replicas.depth(1)).isEqualTo(6);
+        }
+    }
+
+    private static long term(ReplicasFixture replicas, int i) {
+        return Long.parseLong(replicas.replica(i).status().stats().get("term"));
+    }
+}

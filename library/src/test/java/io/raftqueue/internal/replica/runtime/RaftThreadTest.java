@@ -1,0 +1,193 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.internal.replica.BatchProcessor;
+import io.raftqueue.internal.replica.ClockSample;
+import io.raftqueue.internal.replica.CoreProbe;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A thread that stands in for the raft thread must not be told from it. */
+@Timeout(120)
+class RaftThreadTest implements BatchProcessor {
+    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final RaftThread raft = new RaftThread(failure::complete);
+    private final Supplier<ClockSample> clocks = CoreProbe.systemClocks();
+    private final AtomicInteger inside = new AtomicInteger();
+    private final AtomicInteger overlaps = new AtomicInteger();
+    private final AtomicInteger batches = new AtomicInteger();
+    private final AtomicInteger ticks = new AtomicInteger();
+    private final Queue<Long> tickTimes = new ConcurrentLinkedQueue<>();
+    private volatile ClockSample sample;
+    private volatile Runnable disk = () -> {};
+
+    @BeforeEach
+    void startThread() {
+        raft.start("node", this);
+    }
+
+    @AfterEach
+    void stop() {
+        raft.stop();
+    }
+
+    @Override
+    public void start() {}
+
+    @Override
+    public ClockSample sampleClocks() {
+        sample = clocks.get();
+        return sample;
+    }
+
+    @Override
+    public void tick() {
+        alone(ticks::incrementAndGet);
+        tickTimes.add(sample.nanos());
+    }
+
+    @Override
+    public void endOfBatch() {
+        alone(batches::incrementAndGet);
+        disk.run();
+    }
+
+    @Override
+    public long idleNanos() {
+        return batches.get() % 3 * 20_000L;
+    }
+
+    private void alone(Runnable work) {
+        overlaps.addAndGet(inside.getAndIncrement());
+        for (int i = 0; i < 200; i++) {
+            Thread.onSpinWait();
+        }
+        work.run();
+        inside.decrementAndGet();
+    }
+
+    /** Tries until the raft thread sleeps. */
+    private void asStandIn(Runnable task) {
+        Thread caller = Thread.currentThread();
+        var ran = new AtomicBoolean();
+        while (!ran.get()) {
+            var done = new CompletableFuture<Void>();
+            raft.executeForPeer(
+                    () -> {
+                        done.complete(null);
+                        if (Thread.currentThread() == caller) {
+                            ran.set(true);
+                            task.run();
+                        }
+                    },
+                    1,
+                    true);
+            done.join();
+        }
+    }
+
+    @Test
+    void batchesNeverOverlapAndEachReaderKeepsItsOrder() {
+        List<Integer> all = IntStream.range(0, 3_000).boxed().toList();
+        List<List<Integer>> seen = List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        seen.stream()
+                .map(ofReader -> CompletableFuture.runAsync(
+                        () -> all.forEach(i -> {
+                            raft.executeForPeer(() -> alone(() -> ofReader.add(i)), 1, i % 5 != 0);
+                            if (i % 50 == 0) {
+                                asStandIn(() -> alone(() -> {}));
+                            }
+                        }),
+                        task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        asStandIn(() -> {});
+
+        assertThat(overlaps).hasValue(0);
+        assertThat(seen).containsOnly(all);
+    }
+
+    @Test
+    void theThreadGoesOnAfterAStandInThatTookLongerThanItsSleep() {
+        asStandIn(() -> await().pollDelay(Duration.ofMillis(50)).until(() -> true));
+        int before = ticks.get();
+
+        await().until(() -> ticks.get() > before + 1);
+    }
+
+    @Test
+    void afterAFailureOfAStandInNothingRuns() {
+        var broken = new IllegalStateException("the disk");
+        var before = new AtomicInteger();
+        var ran = new AtomicBoolean();
+        asStandIn(() -> {
+            before.set(batches.get());
+            throw broken;
+        });
+        raft.executeForPeer(() -> ran.set(true), 1, true);
+
+        assertThat(failure.join()).isSameAs(broken);
+        assertThat(ran).isFalse();
+        assertThat(batches).hasValue(before.get());
+    }
+
+    /** Else a member would miss its leader, whose heartbeats wait in the connection that the stand-in did not read. */
+    @Test
+    void afterASlowBatchAStandInMayReadBeforeTimeoutsAreChecked() {
+        var endedAt = new AtomicLong();
+        asStandIn(() -> disk = () -> {
+            disk = () -> {};
+            await().pollDelay(Duration.ofMillis(500)).until(() -> true);
+            tickTimes.clear();
+            endedAt.set(System.nanoTime());
+        });
+        await().until(() -> !tickTimes.isEmpty());
+
+        assertThat(Duration.ofNanos(tickTimes.element() - endedAt.get())).isGreaterThanOrEqualTo(Duration.ofMillis(10));
+    }
+
+    /** A task waits for the disk too, as for a vote. Meanwhile the heartbeats of the leader queue up. */
+    @Test
+    void whatCameDuringASlowTaskRunsBeforeTimeoutsAreChecked() {
+        var ticksBetween = new CompletableFuture<Integer>();
+        raft.execute(
+                () -> {
+                    int before = ticks.get();
+                    raft.executeForPeer(() -> ticksBetween.complete(ticks.get() - before), 1, true);
+                    await().pollDelay(Duration.ofMillis(500)).until(() -> true);
+                },
+                () -> {});
+
+        assertThat(ticksBetween.join()).isZero();
+    }
+
+    /** Whoever stops it closes the log next. */
+    @Test
+    void stopWaitsForAStandIn() throws InterruptedException {
+        var stopper = new Thread(raft::stop);
+        var waited = new AtomicBoolean();
+        asStandIn(() -> {
+            stopper.start();
+            await().during(Duration.ofMillis(200)).until(stopper::isAlive);
+            waited.set(true);
+        });
+        stopper.join();
+
+        assertThat(waited).isTrue();
+    }
+}

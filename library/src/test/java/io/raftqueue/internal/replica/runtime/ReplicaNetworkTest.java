@@ -1,0 +1,89 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.consensus.Envelope;
+import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.net.PeerCodec;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.replica.BatchProcessor;
+import io.raftqueue.internal.replica.ClockSample;
+import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.replica.LoneCore;
+import io.raftqueue.internal.replica.ReplicaFacade;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** When a member counts as lost, which starts an election at once if it leads. */
+@Timeout(60)
+class ReplicaNetworkTest implements BatchProcessor {
+    private static final long PROCESS = 77;
+
+    private final ReplicaFacade core = new ReplicaFacade(new LoneCore().environment(new Begin.Join("app1:3001")));
+    private final RaftThread raft = new RaftThread(failure -> {});
+
+    /** As when a plain connection gives way to one with TLS. */
+    @Test
+    void aLeaderIsNotLostWhileItHasAConnectionOnWhichItHasOnlyGreeted() throws IOException {
+        var network = new ReplicaNetwork(raft, new HostPort("localhost", FreePorts.one()), null, null);
+        var plain = new HostPort("app1", 40_001);
+        var secure = new HostPort("app1", 40_002);
+        network.deliverTo(core.inbox());
+        raft.start("node02", this);
+        try {
+            network.greeted(plain, PROCESS);
+            network.received(plain, firstEntries(), false);
+            network.greeted(secure, PROCESS);
+
+            network.ended(plain);
+            assertThat(leader()).isEqualTo(LoneCore.LEADER);
+
+            network.ended(secure);
+            assertThat(leader()).isNull();
+        } finally {
+            raft.stop();
+            network.connections().close();
+        }
+    }
+
+    private static byte[] firstEntries() {
+        var entries = new AppendRequest(1, 0, 0, 2, 0, List.of(LoneCore.configuration(1, false), LoneCore.voters(2)));
+        var message =
+                new PeerMessage.Consensus(new Envelope(LoneCore.CLUSTER, LoneCore.LEADER, LoneCore.SELF, entries));
+        return PeerCodec.encode(new PeerMessage.Envelope(
+                LoneCore.CLUSTER, LoneCore.LEADER, "node01", "app1:3001", LoneCore.SELF, message));
+    }
+
+    private UUID leader() {
+        return CompletableFuture.supplyAsync(() -> CoreProbe.leader(core), task -> raft.execute(task, task))
+                .join();
+    }
+
+    @Override
+    public void start() {
+        core.processor().start();
+    }
+
+    @Override
+    public ClockSample sampleClocks() {
+        return core.processor().sampleClocks();
+    }
+
+    @Override
+    public void tick() {}
+
+    @Override
+    public void endOfBatch() {}
+
+    @Override
+    public long idleNanos() {
+        return Long.MAX_VALUE;
+    }
+}

@@ -1,0 +1,76 @@
+package io.raftqueue.internal.replica.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.CoreProbe;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The calendar makes up for the time in which a leader stood still. That time is not taken from later messages. */
+@Timeout(120)
+class StalledLeaderTest {
+    private static final Duration STALL = Duration.ofSeconds(5);
+    private static final Duration LIFE = Duration.ofSeconds(4);
+
+    @Test
+    @Tag("slow")
+    void aMessageThatIsSentAtTheEndOfAStallHasItsWholeTimeToLive(@TempDir Path directory) {
+        outlivesTheStall(directory, StalledLeaderTest::submit);
+    }
+
+    @Test
+    @Tag("slow")
+    void soHasOneThatComesByTheHandleOfTheEngine(@TempDir Path directory) {
+        outlivesTheStall(
+                directory,
+                (replica, send) ->
+                        replica.append(CommandCodec.encode(new CommandBatch(new UUID(7, 7), 1, 1, List.of(send)))));
+    }
+
+    private static void outlivesTheStall(
+            Path directory, BiFunction<RunningReplica, Command, CompletableFuture<?>> way) {
+        String address = ReplicasFixture.freeAddresses(1).get(0);
+        try (var replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
+            submit(replica, new Command.Send("other", ReplicasFixture.body("first")))
+                    .join();
+            await().until(() -> CoreProbe.clockNote(replica.core) != null);
+            var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), -1, LIFE.toMillis());
+            var send = new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending));
+            var disk = new CompletableFuture<Void>();
+            var sent = new CompletableFuture<CompletableFuture<?>>();
+            // From the raft thread, so that the stall and the send are tasks of one batch.
+            CoreProbe.environment(replica.core).raftThread().accept(() -> {
+                CoreProbe.environment(replica.core).raftThread().accept(disk::join);
+                sent.complete(way.apply(replica, send));
+            });
+            await().pollDelay(STALL).until(sent::isDone);
+            disk.complete(null);
+            sent.join().join();
+            await().until(() -> replica.figures(ReplicasFixture.QUEUE) != null);
+
+            Result taken =
+                    submit(replica, new Command.Take(ReplicasFixture.QUEUE, 1)).join();
+
+            assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+        }
+    }
+
+    private static CompletableFuture<Result> submit(Replica replica, Command command) {
+        return replica.submit(command, ReplicasFixture.in(Duration.ofMinutes(1)));
+    }
+}
