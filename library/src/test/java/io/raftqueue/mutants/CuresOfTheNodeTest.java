@@ -37,62 +37,62 @@ class CuresOfTheNodeTest {
         NOTHING_BOUNDS_WHAT_WAITS_FOR_HANDLERS(
                 "node.PutBackTest#noMoreIsTakenThanThereIsMemoryFor",
                 change(
-                        "node/FetchCommands",
+                        "node/fetch/FetchCommands",
                         "long bytes = consumers.memory.reserve(one, most, callers);",
                         "long bytes = most;")),
         WHAT_NOBODY_WANTS_ANY_MORE_IS_GONE(
                 "node.PutBackTest#whatNobodyWantsAnyMoreIsBackInItsOldPlace",
                 change(
-                        "node/WaitingCallers",
+                        "node/fetch/WaitingCallers",
                         "handovers.putBack(messages, outside); // nobody",
                         "messages.size(); // nobody")),
         A_CANCELLED_FUTURE_GETS_ITS_MESSAGE(
                 "node.PutBackTest#whatNobodyWantsAnyMoreIsBackInItsOldPlace",
-                change("node/Caller", "leaving.run();", ""),
-                change("node/WaitingCallers", "if (!caller.isGone()) {", "if (caller != null) {"),
-                change("node/Handovers", "callers.leave(caller);", "")),
+                change("node/fetch/Caller", "leaving.run();", ""),
+                change("node/fetch/WaitingCallers", "if (!caller.isGone()) {", "if (caller != null) {"),
+                change("node/fetch/Handovers", "callers.leave(caller);", "")),
         NOBODY_WAITS_FOR_WHAT_IS_ON_ITS_WAY_BACK(
                 "node.PutBackTest#whoeverComesNextDoesNotOvertakeWhatIsOnItsWayBack",
-                change("node/WaitingCallers", "if (!paused && fetches.cancelled == 0 && line", "if (!paused && line")),
+                change(
+                        "node/fetch/WaitingCallers",
+                        "if (!paused && fetches.cancelled == 0 && line",
+                        "if (!paused && line")),
         A_TAKE_WITHOUT_A_LEADER_ENDS_WHO_WAITS(
                 "node.WaitingCallersTest#waitersOutliveATimeWithoutALeader",
                 change(
-                        "node/WaitingCallers",
+                        "node/fetch/WaitingCallers",
                         "= !caller.waits && caller.stopped == null && caller.due - fetch.deadline <= 0;",
                         "= caller.stopped == null;")),
         WHAT_A_TAKE_FOUND_BEFORE_ENDS_A_WAIT(
                 "node.WaitingCallersTest#whoWaitedInVainIsToldOfTheEndOfHisWait",
-                change("node/WaitingCallers", "!caller.waitedAfter(fetch.asked)", "!caller.waits")),
+                change("node/fetch/WaitingCallers", "!caller.waitedAfter(fetch.asked)", "!caller.waits")),
         CLOSING_FORGETS_WHAT_IS_UNDER_WAY(
                 "node.PutBackTest#closingTheNodePutsBackWhatFoundNobody",
                 change("node/ReplicatedNode", "consumers.finish(why);", "")),
         CLOSING_FORGETS_WHAT_HANDLERS_HAVE_NOT_BEGUN(
                 "node.PutBackTest#closingTheNodePutsBackWhatHandlersHaveNotBegun",
-                change("node/LocalConsumers", "lines.values().forEach(callers -> callers.recall(why));", "")),
+                change("node/fetch/LocalConsumers", "lines.values().forEach(callers -> callers.recall(why));", "")),
         WHAT_COULD_NOT_BE_PUT_BACK_WAS_NEVER_TAKEN(
                 "node.PutBackTest#whoseMessageCouldNotBePutBackIsNotToldThatNothingWasTaken",
-                change("node/Handovers", "recalled.add(caller);", "caller.end(why.get());")),
+                change("node/fetch/Handovers", "recalled.add(caller);", "caller.end(why.get());")),
         A_SECOND_CLOSE_RETURNS_AT_ONCE(
                 "node.PutBackTest#aSecondCloseWaitsForTheFirst",
                 change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),
         LEASES_END_WHILE_THEIR_HANDLERS_WORK(
                 "node.WorkerTest#theShortestLeaseLastsAsLongAsItsHandler",
-                change("node/HandlerLeases", ".forEach(late::add);", ".count();")),
+                change("node/worker/HandlerLeases", ".forEach(late::add);", ".count();")),
         WHO_HAS_JUST_STARTED_CALLS_RECEIPTS_MADE_UP(
                 "node.LeasesTest#aMemberThatHasJustStartedTakesTheReceiptsOfOthers",
                 change("node/Leases", "return node.backend.secret() != 0", "return node.backend.secret() >= 0")),
         NO_LEASE_LASTS_WHERE_HANDLERS_MAY_TAKE_FOREVER(
                 "node.WorkerTest#aHandlerMayTakeForever",
                 change(
-                        "node/HandlerRun",
-                        "ReplicatedQueue.nanos(worker.options.maxRun())",
+                        "node/worker/HandlerRun",
+                        "Calls.nanos(worker.options.maxRun())",
                         "worker.options.maxRun().toNanos()")),
         A_BAD_MESSAGE_TAKES_ITS_NEIGHBOURS_WITH_IT(
                 "node.WorkerBatchesTest#aBadMessageMakesNoDeadLettersOfItsNeighbours",
-                change(
-                        "node/UnbegunMessages",
-                        "HandlerFailures.isLast(settings, message.deliveryCount())",
-                        "settings.paused()")),
+                change("node/worker/UnbegunMessages", "message.isLast(settings)", "settings.paused()")),
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change("queue/SendRules", "message.mark(0, queues.rules().marksTraces())", "message.mark(0, true)")),

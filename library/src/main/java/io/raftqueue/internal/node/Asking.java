@@ -6,6 +6,7 @@ import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.TimeText;
+import java.security.SecureRandom;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +33,12 @@ record Asking(boolean leases, long leaseMillis) {
     /** @param maxBytes 0 for no limit, the only value that members of the first release know */
     Command command(String queue, int max, long maxBytes, QueueBackend backend) {
         return leases
-                ? new DeliveryCommand.Lease(
-                        queue, max, maxBytes, leaseMillis, backend.secret() == 0 ? Receipts.newSecret() : 0)
+                ? new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, backend.secret() == 0 ? newSecret() : 0)
                 : new Command.Take(queue, max, maxBytes);
+    }
+
+    /** A secret to propose with a lease, for a cluster that has none. */
+    private static long newSecret() {
+        return 1 + (new SecureRandom().nextLong() >>> 2);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.Fetches.Fetch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of its answer
  */
 final class Caller<R extends @Nullable Object> extends CompletableFuture<R> {
-    final Handle handle;
+    /** Of the queue handle through which it came. */
+    final Lifecycle owner;
 
     /** How many messages it wants at most. */
     final int max;
@@ -74,8 +76,8 @@ final class Caller<R extends @Nullable Object> extends CompletableFuture<R> {
     private final AtomicBoolean decided = new AtomicBoolean();
 
     /** @param answer converts the messages to the answer, on {@code answers} */
-    Caller(Handle handle, int max, long timeoutNanos, Executor answers, Function<List<FetchedMessage>, R> answer) {
-        this.handle = handle;
+    Caller(Lifecycle owner, int max, long timeoutNanos, Executor answers, Function<List<FetchedMessage>, R> answer) {
+        this.owner = owner;
         this.max = max;
         this.timeoutNanos = timeoutNanos;
         this.answers = answers;

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Callers in the order in which they came. The first ones are covered: fetches are in flight for as many callers. When
- * one of them leaves, the next one can be covered. Each step takes the same time, however many callers wait. Guarded by
- * {@link WaitingCallers}.
+ * one of them leaves, the next one can be covered. Each step takes the same time, however many callers wait. Not
+ * thread-safe.
  */
 final class CallerLine {
     @Nullable

@@ -2,6 +2,7 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.internal.text.Causes;
+import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -119,5 +120,13 @@ final class Calls {
                     outer.complete(made);
                 }));
         return outer;
+    }
+
+    /** Converts any duration; more than ten years mean forever. */
+    public static long nanos(Duration wait) {
+        if (wait.isNegative()) {
+            return 0;
+        }
+        return wait.compareTo(Duration.ofDays(3650)) > 0 ? Long.MAX_VALUE : wait.toNanos();
     }
 }

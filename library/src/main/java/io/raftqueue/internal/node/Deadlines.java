@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * How long the callers of one queue wait for a message, and after that for the cluster, with one timer for all of them.
- * Guarded by {@link WaitingCallers}.
+ * Not
+ * thread-safe.
  */
 final class Deadlines {
     /** Limits how often the timer runs when many waits end one after the other. */

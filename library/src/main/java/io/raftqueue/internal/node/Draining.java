@@ -41,7 +41,7 @@ final class Draining<T> {
     void begin() {
         if (!begun) {
             begun = true;
-            ends = System.nanoTime() + ReplicatedQueue.nanos(longest);
+            ends = System.nanoTime() + Calls.nanos(longest);
         }
     }
 

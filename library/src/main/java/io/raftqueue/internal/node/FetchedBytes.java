@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.HeapShare;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,7 +13,11 @@ import java.util.Set;
 final class FetchedBytes {
     private final long limit;
     private final HeapShare heap;
+
+    @GuardedBy("this")
     private final Set<WaitingCallers> refused = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private long used;
 
     FetchedBytes(long limit, HeapShare heap) {

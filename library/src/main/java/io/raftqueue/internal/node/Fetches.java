@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetches in flight for the callers of one queue, in the order in which they were proposed and are applied. Guarded
- * by {@link WaitingCallers}.
+ * The fetches in flight for the callers of one queue, in the order in which they were proposed and are applied. Not
+ * thread-safe.
  */
 final class Fetches {
     private final FetchedBytes memory;

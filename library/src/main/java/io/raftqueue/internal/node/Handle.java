@@ -10,7 +10,7 @@ final class Handle {
     private final String queue;
     private final ReplicatedNode node;
     private final Runnable afterClose;
-    private final Lifecycle lifecycle = new Lifecycle();
+    final Lifecycle lifecycle = new Lifecycle();
 
     /** @param afterClose run by each call of {@link #close()}, so that a later call waits for the first one */
     Handle(String queue, ReplicatedNode node, Runnable afterClose) {
@@ -23,16 +23,7 @@ final class Handle {
         lifecycle.checkRunning();
     }
 
-    /** The exception for calls through this handle, or null while they are allowed. */
-    @Nullable
-    Supplier<RuntimeException> ended() {
-        return lifecycle.refusal();
-    }
-
-    /**
-     * The exception for new subscriptions, or null while they are allowed. They end first: handlers may still use the
-     * handle.
-     */
+    /** The exception for new workers, or null while they are allowed. They end first: handlers may still use the handle. */
     @Nullable
     Supplier<RuntimeException> closing() {
         return lifecycle.isClosing() ? this::closedException : null;
@@ -40,9 +31,9 @@ final class Handle {
 
     void close() {
         lifecycle.beginClose(); // every caller takes all steps, so that each returns after the workers have ended
-        node.endWorkers(this);
+        node.workers.close(lifecycle);
         lifecycle.stop(this::closedException);
-        node.consumers.closed(this, queue, this::closedException);
+        node.consumers.closed(lifecycle, queue, this::closedException);
         lifecycle.finishClose();
         afterClose.run();
     }

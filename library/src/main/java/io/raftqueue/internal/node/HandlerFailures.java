@@ -1,7 +1,9 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.HandlerFailure;
 import io.raftqueue.QueueSettings;
+import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.List;
@@ -17,37 +19,42 @@ final class HandlerFailures {
     private static final int TRACES_A_MINUTE = 10;
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final String queue;
-    private final ReplicatedNode node;
+    private final WorkSource<?> queue;
     private final @Nullable Consumer<HandlerFailure> listener;
+
+    @GuardedBy("this")
     private int traces;
+
+    @GuardedBy("this")
     private long minuteBegan;
+
+    @GuardedBy("this")
     private long leftOut;
 
-    HandlerFailures(String queue, ReplicatedNode node, @Nullable Consumer<HandlerFailure> listener) {
+    HandlerFailures(WorkSource<?> queue, @Nullable Consumer<HandlerFailure> listener) {
         this.queue = queue;
-        this.node = node;
+
         this.listener = listener;
     }
 
     /** @param handled the messages of the handler: those that it settled have not failed, unless it settled all */
-    void tell(List<? extends LeasedMessage<?>> handled, Throwable cause) {
-        QueueSettings settings = node.settings(queue);
-        List<? extends LeasedMessage<?>> open =
-                handled.stream().filter(each -> !each.settled).toList();
-        List<? extends LeasedMessage<?>> failed = open.isEmpty() ? handled.subList(0, 1) : open;
+    void tell(List<? extends LeasedDelivery<?>> handled, Throwable cause) {
+        QueueSettings settings = queue.settings();
+        List<? extends LeasedDelivery<?>> open =
+                handled.stream().filter(each -> !each.isSettled()).toList();
+        List<? extends LeasedDelivery<?>> failed = open.isEmpty() ? handled.subList(0, 1) : open;
         String others = failed.size() == 1 ? "" : " (and " + (failed.size() - 1) + " more of its batch)";
-        for (LeasedMessage<?> delivery : failed) {
-            boolean dead = !delivery.settled && isLast(settings, delivery.deliveryCount());
+        for (LeasedDelivery<?> delivery : failed) {
+            boolean dead = !delivery.isSettled() && delivery.isLast(settings);
             try {
                 if (delivery == failed.get(0)) {
                     log(delivery + others + " failed: " + next(delivery, settings, dead), dead, cause);
                 }
                 if (listener != null) {
-                    listener.accept(new HandlerFailure(queue, delivery, cause, dead));
+                    listener.accept(new HandlerFailure(queue.name(), delivery, cause, dead));
                 }
             } catch (RuntimeException | Error e) { // users' exceptions and listeners may fail in any way
-                LOG.warn("a failure of {} could not be reported: {}", delivery, Payloads.textOf(e, e::toString));
+                LOG.warn("a failure of {} could not be reported: {}", delivery, Causes.textOf(e, e::toString));
             }
         }
     }
@@ -78,8 +85,8 @@ final class HandlerFailures {
         }
     }
 
-    private static String next(LeasedMessage<?> delivery, QueueSettings settings, boolean dead) {
-        if (delivery.settled) {
+    private static String next(LeasedDelivery<?> delivery, QueueSettings settings, boolean dead) {
+        if (delivery.isSettled()) {
             return "its handler had settled it";
         }
         return dead
@@ -88,11 +95,6 @@ final class HandlerFailures {
                         + (settings.retryDelay().isZero()
                                 ? "at once"
                                 : "after " + TimeText.of(delay(settings, delivery.deliveryCount())));
-    }
-
-    /** Whether a message is a dead letter when this delivery fails. */
-    static boolean isLast(QueueSettings settings, int deliveryCount) {
-        return settings.maxDeliveries() > 0 && deliveryCount >= settings.maxDeliveries();
     }
 
     /** The queue may make it up to a quarter shorter. */

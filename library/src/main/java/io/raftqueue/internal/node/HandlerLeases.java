@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,7 +10,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Extends the leases of one worker's messages while they are handled or wait for a thread. Guarded by the worker.
+ * Extends the leases of one worker's messages while they are handled or wait for a thread.
  *
  * @param <T> the payload type
  */
@@ -18,43 +19,45 @@ final class HandlerLeases<T> {
     private static final long LONGEST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final HandlingWorker<T> worker;
+
+    @GuardedBy("worker")
     private final Collection<HandlerRun<T>> runs;
-    private final Leases<T> leases;
+
     private final ScheduledExecutorService timer;
 
     /** Whether a check is scheduled. */
+    @GuardedBy("worker")
     private boolean scheduled;
 
     /** @param runs those of the worker */
-    HandlerLeases(
-            HandlingWorker<T> worker,
-            Collection<HandlerRun<T>> runs,
-            Leases<T> leases,
-            ScheduledExecutorService timer) {
+    HandlerLeases(HandlingWorker<T> worker, Collection<HandlerRun<T>> runs, ScheduledExecutorService timer) {
+
         this.worker = worker;
         this.runs = runs;
-        this.leases = leases;
+
         this.timer = timer;
     }
 
     /**
-     * Under the worker's lock. Checks the leases four times in the shortest of them, and at least once a second. All
+     * Checks the leases four times in the shortest of them, and at least once a second. All
      * workers check at the same moments, so that their extensions share log entries.
      */
     void scheduleCheck() {
-        if (scheduled) {
-            return;
-        }
-        OptionalLong shortest = runs.stream()
-                .filter(run -> !run.givenUp)
-                .flatMap(run -> run.messages.stream())
-                .mapToLong(message -> message.lease.nanos())
-                .min();
-        if (shortest.isPresent()) {
-            long between = Math.max(SHORTEST_CHECK_NANOS, Math.min(LONGEST_CHECK_NANOS, shortest.getAsLong() / 4));
-            long wait = between - Math.floorMod(System.nanoTime(), between);
-            var unused = timer.schedule(this::check, wait, TimeUnit.NANOSECONDS);
-            scheduled = true; // not before: without memory for it, the next message tries again
+        synchronized (worker) {
+            if (scheduled) {
+                return;
+            }
+            OptionalLong shortest = runs.stream()
+                    .filter(run -> !run.givenUp)
+                    .flatMap(run -> run.messages.stream())
+                    .mapToLong(message -> message.leaseNanos())
+                    .min();
+            if (shortest.isPresent()) {
+                long between = Math.max(SHORTEST_CHECK_NANOS, Math.min(LONGEST_CHECK_NANOS, shortest.getAsLong() / 4));
+                long wait = between - Math.floorMod(System.nanoTime(), between);
+                var unused = timer.schedule(this::check, wait, TimeUnit.NANOSECONDS);
+                scheduled = true; // not before: without memory for it, the next message tries again
+            }
         }
     }
 
@@ -63,7 +66,7 @@ final class HandlerLeases<T> {
      * for a thread: an executor may drop what it has no thread for.
      */
     private void check() {
-        List<LeasedMessage<T>> late = new ArrayList<>();
+        List<LeasedDelivery<T>> late = new ArrayList<>();
         List<HandlerRun<T>> forgotten = new ArrayList<>();
         synchronized (worker) {
             scheduled = false;
@@ -78,12 +81,12 @@ final class HandlerLeases<T> {
             }
         }
         if (!late.isEmpty()) {
-            leases.extend(late, late.get(0).lease.nanos());
+            worker.queue.extend(late, late.get(0).leaseNanos());
         }
         forgotten.forEach(run -> worker.refused(run, "one got none within " + TimeText.of(worker.options.maxRun())));
     }
 
-    private static boolean isLate(LeasedMessage<?> message) {
-        return !message.ended && message.leaseRemaining().toNanos() < message.lease.nanos() / 3 * 2;
+    private static boolean isLate(LeasedDelivery<?> message) {
+        return !message.hasEnded() && message.leaseRemaining().toNanos() < message.leaseNanos() / 3 * 2;
     }
 }

@@ -11,10 +11,12 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the payload type
  */
 final class HandlerRun<T> implements Runnable {
+    private static final int MAX_BATCH_BYTES = 4 << 20;
+
     private final HandlingWorker<T> worker;
 
     /** Not empty. Changes only until its handler begins. */
-    List<LeasedMessage<T>> messages = new ArrayList<>(1);
+    List<LeasedDelivery<T>> messages = new ArrayList<>(1);
 
     /** How many more messages it may get. */
     int room;
@@ -51,16 +53,16 @@ final class HandlerRun<T> implements Runnable {
     /** Its handler ends the JVM, and so never returns. */
     boolean exits;
 
-    HandlerRun(HandlingWorker<T> worker, LeasedMessage<T> first, int room) {
+    HandlerRun(HandlingWorker<T> worker, LeasedDelivery<T> first, int room) {
         this.worker = worker;
         this.room = room;
-        this.bytes = first.taken.size();
+        this.bytes = first.size();
         messages.add(first);
     }
 
-    void add(LeasedMessage<T> next) {
+    void add(LeasedDelivery<T> next) {
         messages.add(next);
-        bytes += next.taken.size();
+        bytes += next.size();
         room--;
     }
 
@@ -68,10 +70,10 @@ final class HandlerRun<T> implements Runnable {
      * Whether this message can be handled and settled together with its own: there is room in memory, and the queue was not
      * made anew between them.
      */
-    boolean takes(LeasedMessage<T> other) {
+    boolean takes(LeasedDelivery<T> other) {
         return room > 0
-                && bytes + other.taken.size() <= FetchCommands.LARGEST_BYTES
-                && messages.get(0).taken.queueUid() == other.taken.queueUid();
+                && bytes + other.size() <= MAX_BATCH_BYTES
+                && messages.get(0).queueUid() == other.queueUid();
     }
 
     /** Since when it has messages, in nanoseconds. */
@@ -86,8 +88,8 @@ final class HandlerRun<T> implements Runnable {
 
     /** Its handler begins on this thread, with those messages that nobody else may have by now. False if there are none. */
     boolean begin() {
-        List<LeasedMessage<T>> own =
-                messages.stream().filter(each -> !each.ended).toList();
+        List<LeasedDelivery<T>> own =
+                messages.stream().filter(each -> !each.hasEnded()).toList();
         if (over || own.isEmpty()) {
             return false;
         }
@@ -103,7 +105,7 @@ final class HandlerRun<T> implements Runnable {
     }
 
     boolean hasTime(long now) {
-        return now - (waits() ? came : begun) < ReplicatedQueue.nanos(worker.options.maxRun());
+        return now - (waits() ? came : begun) < Calls.nanos(worker.options.maxRun());
     }
 
     /** Whether it waits for a thread. */

@@ -1,10 +1,12 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -27,43 +29,47 @@ import org.slf4j.LoggerFactory;
 final class HandlingWorker<T> implements Worker {
     private static final Logger LOG = LoggerFactory.getLogger(HandlingWorker.class);
 
-    final ReplicatedQueue<T> queue;
+    final WorkSource<T> queue;
     final WorkerOptions options;
     private final Work<T> work;
     private final HandlerThreads threads;
-    private final ReplicatedNode node;
-    private final Runnable whenClosed;
+    private final Workers workers;
     private final Intake<T> intake;
     private final Settling<T> settling;
     private final HandlerLeases<T> leases;
     private final HandlerFailures failures;
+
+    @GuardedBy("this")
     private final Draining<T> draining;
+
     private final LimitedWarnings refusals = new LimitedWarnings(1, LOG::warn);
+
+    @GuardedBy("this")
     private final Set<HandlerRun<T>> runs = new LinkedHashSet<>();
 
     /** Done when it was closed and its handlers have ended, or when the node has failed. */
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
     /** How many runs were handled and are being settled. */
+    @GuardedBy("this")
     private int handled;
 
+    @GuardedBy("this")
     private boolean closed;
 
-    /** @param whenClosed runs when it is closed and its last handler has ended, perhaps several times */
-    HandlingWorker(
-            ReplicatedQueue<T> queue, ReplicatedNode node, WorkerOptions options, Work<T> work, Runnable whenClosed) {
+    HandlingWorker(WorkSource<T> queue, Workers workers, WorkerOptions options, Work<T> work) {
         this.queue = queue;
         this.options = options;
         this.work = work;
-        this.threads = new HandlerThreads(node.id() + "-" + queue.name(), options.concurrency(), options.executor());
-        this.node = node;
-        this.whenClosed = whenClosed;
-        Executor answers =
-                options.executor() == null ? node.consumers.readers : node.threads; // a user's may run it here
-        this.intake = new Intake<>(this, queue, answers, threads, work);
-        this.settling = new Settling<>(this, node.threads.timer);
-        this.leases = new HandlerLeases<>(this, runs, queue.leases, node.threads.timer);
-        this.failures = new HandlerFailures(queue.name(), node, options.onFailure());
+        this.threads =
+                new HandlerThreads(workers.nodeId + "-" + queue.name(), options.concurrency(), options.executor());
+        this.workers = workers;
+        // A user's executor may run the handler on the calling thread.
+        Executor answers = options.executor() == null ? workers.readers : workers.callbacks;
+        this.intake = new Intake<>(this, queue, workers.timer, answers, threads, work);
+        this.settling = new Settling<>(this, workers.timer);
+        this.leases = new HandlerLeases<>(this, runs, workers.timer);
+        this.failures = new HandlerFailures(queue, options.onFailure());
         this.draining = new Draining<>(this, runs, options.drain());
     }
 
@@ -72,13 +78,12 @@ final class HandlingWorker<T> implements Worker {
         intake.ask();
     }
 
-    /** Under the lock: how many more handlers may begin, if {@code most} run at a time. */
-    int free(int most) {
+    /** How many more handlers may begin, if {@code most} run at a time. */
+    synchronized int free(int most) {
         return Math.min(most - running(), 2 * most - runs.size());
     }
 
-    /** Under the lock. */
-    void arrived(List<HandlerRun<T>> come) {
+    synchronized void arrived(List<HandlerRun<T>> come) {
         runs.addAll(come);
         leases.scheduleCheck();
     }
@@ -108,7 +113,7 @@ final class HandlingWorker<T> implements Worker {
                 return false;
             }
             if (run.begin()) {
-                node.handlers.put(Thread.currentThread(), this);
+                workers.handlers.put(Thread.currentThread(), this);
                 return true;
             }
         }
@@ -119,9 +124,9 @@ final class HandlingWorker<T> implements Worker {
     private Settlement handle(HandlerRun<T> run) {
         boolean before = Thread.currentThread().isInterrupted();
         try {
-            work.handler().handle(queue.leases.together(run.messages));
+            work.handler().handle(queue.together(run.messages));
             boolean interrupted = Thread.currentThread().isInterrupted() && !before;
-            if (interrupted && run.messages.stream().anyMatch(each -> !each.settled)) {
+            if (interrupted && run.messages.stream().anyMatch(each -> !each.isSettled())) {
                 // Textbooks set the flag again, and return.
                 throw new InterruptedException("the handler was interrupted");
             }
@@ -130,14 +135,14 @@ final class HandlingWorker<T> implements Worker {
             if (!isGivenUp(run)) { // else close() has told of it
                 failures.tell(run.messages, e);
             }
-            return Settlement.nack(Payloads.textOf(e, e::toString));
+            return Settlement.nack(Causes.textOf(e, e::toString));
         }
     }
 
     /** The handler has ended; true when {@link #close()} no longer waited for it. */
     private synchronized boolean end(HandlerRun<T> run) {
         run.thread = null;
-        node.handlers.remove(Thread.currentThread());
+        workers.handlers.remove(Thread.currentThread());
         run.handled = true;
         handled++;
         if (run.givenUp) {
@@ -168,7 +173,8 @@ final class HandlingWorker<T> implements Worker {
         settling.settle(run, run.messages, Settlement.release());
     }
 
-    /** Under the lock: no handler will get it. */
+    /** No handler will get it. */
+    @GuardedBy("this")
     private void release(HandlerRun<T> run) {
         run.over = true;
         intake.forget(run);
@@ -199,8 +205,8 @@ final class HandlingWorker<T> implements Worker {
         intake.free();
     }
 
-    /** Under the lock: no more messages will come. */
-    void noMore() {
+    /** No more messages will come. */
+    synchronized void noMore() {
         closed = true;
     }
 
@@ -255,7 +261,11 @@ final class HandlingWorker<T> implements Worker {
     }
 
     void releaseUnbegun() {
-        releaseUnbegun(runs);
+        List<HandlerRun<T>> all;
+        synchronized (this) {
+            all = List.copyOf(runs);
+        }
+        releaseUnbegun(all);
     }
 
     /** @param which some of {@link #runs} */
@@ -275,7 +285,7 @@ final class HandlingWorker<T> implements Worker {
     @Override
     public void close() {
         stop();
-        HandlingWorker<?> own = node.handlers.get(Thread.currentThread());
+        HandlingWorker<?> own = workers.handlers.get(Thread.currentThread());
         if (own != null) {
             own.closesInHandler();
         }
@@ -304,17 +314,17 @@ final class HandlingWorker<T> implements Worker {
             ended.complete(null);
         }
         if (isEmpty) {
-            whenClosed.run();
+            workers.remove(this);
         }
     }
 
     @Override
     public void join() throws InterruptedException {
-        var stop = new Thread(node::close, "raftqueue-" + node.id() + "-shutdown");
+        var stop = new Thread(workers.closeNode, "raftqueue-" + workers.nodeId + "-shutdown");
         try {
             Runtime.getRuntime().addShutdownHook(stop);
         } catch (IllegalStateException e) { // the JVM is being stopped
-            node.close();
+            workers.closeNode.run();
         }
         try {
             Calls.awaitInterruptibly(ended);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -11,15 +12,19 @@ import java.util.function.Supplier;
 
 /**
  * Messages of one queue that were removed and have not reached a caller yet: they are on their way to one, or back to
- * their old places. Guarded by {@link WaitingCallers}; what must run outside its lock is added to {@code outside}.
+ * their old places. It shares the lock of its {@link WaitingCallers}; what must run outside its lock is added to {@code outside}.
  */
 final class Handovers {
     private final WaitingCallers callers;
     private final LocalConsumers consumers;
+
+    @GuardedBy("callers")
     private final Map<Caller<?>, List<FetchedMessage>> offered = new LinkedHashMap<>();
     /** Callers whose messages are being put back, and who fail once it is known whether that worked. */
+    @GuardedBy("callers")
     private final Set<Caller<?>> recalled = new HashSet<>();
 
+    @GuardedBy("callers")
     private int returning;
 
     Handovers(WaitingCallers callers, LocalConsumers consumers) {
@@ -28,12 +33,14 @@ final class Handovers {
     }
 
     void offer(Caller<?> caller, List<FetchedMessage> messages, List<Runnable> outside) {
-        offered.put(caller, messages);
-        outside.add(() -> caller.answers.execute(() -> {
-            if (!caller.accept(messages, () -> handedOver(caller, messages))) {
-                callers.leave(caller);
-            }
-        }));
+        synchronized (callers) {
+            offered.put(caller, messages);
+            outside.add(() -> caller.answers.execute(() -> {
+                if (!caller.accept(messages, () -> handedOver(caller, messages))) {
+                    callers.leave(caller);
+                }
+            }));
+        }
     }
 
     private void handedOver(Caller<?> caller, List<FetchedMessage> messages) {
@@ -45,12 +52,14 @@ final class Handovers {
 
     /** Puts back the messages on their way to a caller that left; false if there are none. */
     boolean takeBack(Caller<?> caller, List<Runnable> outside) {
-        List<FetchedMessage> messages = offered.remove(caller);
-        if (messages == null) {
-            return false;
+        synchronized (callers) {
+            List<FetchedMessage> messages = offered.remove(caller);
+            if (messages == null) {
+                return false;
+            }
+            putBack(messages, outside);
+            return true;
         }
-        putBack(messages, outside);
-        return true;
     }
 
     void putBack(List<FetchedMessage> messages, List<Runnable> outside) {
@@ -63,18 +72,20 @@ final class Handovers {
      * @param done see {@link Returns#putBack}
      */
     void putBack(List<FetchedMessage> messages, List<Runnable> outside, Consumer<Boolean> done) {
-        if (messages.isEmpty()) {
-            return;
-        }
-        returning += messages.size();
-        outside.add(consumers.returns.putBack(messages, back -> {
-            consumers.memory.release(FetchedMessage.size(messages));
-            synchronized (callers) {
-                returning -= messages.size();
+        synchronized (callers) {
+            if (messages.isEmpty()) {
+                return;
             }
-            callers.next();
-            done.accept(back);
-        }));
+            returning += messages.size();
+            outside.add(consumers.returns.putBack(messages, back -> {
+                consumers.memory.release(FetchedMessage.size(messages));
+                synchronized (callers) {
+                    returning -= messages.size();
+                }
+                callers.next();
+                done.accept(back);
+            }));
+        }
     }
 
     /**
@@ -84,15 +95,17 @@ final class Handovers {
      * @param unknown the failure when that is not known
      */
     void recall(Supplier<RuntimeException> why, Supplier<RuntimeException> unknown, List<Runnable> outside) {
-        for (Iterator<Map.Entry<Caller<?>, List<FetchedMessage>>> all =
-                        offered.entrySet().iterator();
-                all.hasNext(); ) {
-            Map.Entry<Caller<?>, List<FetchedMessage>> each = all.next();
-            Caller<?> caller = each.getKey();
-            if (caller.decide()) { // else it is just accepting them, or leaving
-                all.remove();
-                recalled.add(caller);
-                putBack(each.getValue(), outside, back -> tell(caller, back ? why : unknown));
+        synchronized (callers) {
+            for (Iterator<Map.Entry<Caller<?>, List<FetchedMessage>>> all =
+                            offered.entrySet().iterator();
+                    all.hasNext(); ) {
+                Map.Entry<Caller<?>, List<FetchedMessage>> each = all.next();
+                Caller<?> caller = each.getKey();
+                if (caller.decide()) { // else it is just accepting them, or leaving
+                    all.remove();
+                    recalled.add(caller);
+                    putBack(each.getValue(), outside, back -> tell(caller, back ? why : unknown));
+                }
             }
         }
     }
@@ -108,20 +121,28 @@ final class Handovers {
 
     /** The node closes: it is unknown whether messages on their way back will get there. */
     void abandon(Supplier<RuntimeException> unknown, List<Runnable> outside) {
-        recalled.forEach(caller -> outside.add(() -> caller.end(unknown.get())));
-        recalled.clear();
+        synchronized (callers) {
+            recalled.forEach(caller -> outside.add(() -> caller.end(unknown.get())));
+            recalled.clear();
+        }
     }
 
     /** How many messages are on their way back. */
     int returning() {
-        return returning;
+        synchronized (callers) {
+            return returning;
+        }
     }
 
     boolean isEmpty() {
-        return offered.isEmpty() && returning == 0 && recalled.isEmpty();
+        synchronized (callers) {
+            return offered.isEmpty() && returning == 0 && recalled.isEmpty();
+        }
     }
 
     int messages() {
-        return returning + offered.values().stream().mapToInt(List::size).sum();
+        synchronized (callers) {
+            return returning + offered.values().stream().mapToInt(List::size).sum();
+        }
     }
 }

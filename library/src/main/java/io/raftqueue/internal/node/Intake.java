@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Deliveries;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NotAllowedException;
@@ -18,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leases messages for the free handlers of one worker, and passes them to threads. Guarded by the worker.
+ * Leases messages for the free handlers of one worker, and passes them to threads.
  *
  * @param <T> the payload type
  */
@@ -39,38 +40,49 @@ final class Intake<T> {
 
         Ask(int messages, long waitNanos) {
             this.messages = messages;
-            this.answer = queue.leaseFor(messages, waitNanos, answers);
+            this.answer = queue.lease(messages, waitNanos, answers);
         }
     }
 
     private final HandlingWorker<T> worker;
-    private final ReplicatedQueue<T> queue;
+    private final WorkSource<T> queue;
     private final ScheduledExecutorService timer;
     private final HandlerThreads threads;
 
     /** Passes handlers to their threads. Users' callbacks may block the node's own executor. */
     private final Executor answers;
 
+    @GuardedBy("worker")
     private final Set<Ask> asked = new LinkedHashSet<>();
 
     /** Messages for which no thread was asked for yet. */
+    @GuardedBy("worker")
     private final UnbegunMessages<T> arrived;
 
     private final LimitedWarnings refusals = new LimitedWarnings(1, LOG::warn);
 
     /** How many handlers run at a time. */
+    @GuardedBy("worker")
     private int concurrency;
 
     /** Whether it was told to pause. */
+    @GuardedBy("worker")
     private boolean paused;
 
     /** Whether it waits for a moment after a failure. */
+    @GuardedBy("worker")
     private boolean waits;
 
-    Intake(HandlingWorker<T> worker, ReplicatedQueue<T> queue, Executor answers, HandlerThreads threads, Work<T> work) {
+    Intake(
+            HandlingWorker<T> worker,
+            WorkSource<T> queue,
+            ScheduledExecutorService timer,
+            Executor answers,
+            HandlerThreads threads,
+            Work<T> work) {
         this.worker = worker;
         this.queue = queue;
-        this.timer = queue.node.threads.timer;
+        this.timer = timer;
         this.answers = answers;
         this.threads = threads;
         this.arrived = new UnbegunMessages<>(worker, queue, work);
@@ -170,7 +182,6 @@ final class Intake<T> {
         }
     }
 
-    /** Under the lock. */
     private void failed(Throwable failure) {
         if (Settling.isForGood(failure)) {
             worker.noMore(); // those that run are settled if possible
@@ -254,13 +265,17 @@ final class Intake<T> {
         worker.releaseUnbegun();
     }
 
-    /** Under the lock: this is given back. */
+    /** The run is given back. */
     void forget(HandlerRun<T> run) {
-        arrived.remove(run);
+        synchronized (worker) {
+            arrived.remove(run);
+        }
     }
 
-    /** Under the lock: whether nothing is on its way here. */
+    /** Whether nothing is on its way here. */
     boolean isQuiet() {
-        return asked.isEmpty();
+        synchronized (worker) {
+            return asked.isEmpty();
+        }
     }
 }

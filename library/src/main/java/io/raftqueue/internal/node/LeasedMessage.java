@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.Delivery;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Message;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <T> the payload type
  */
-final class LeasedMessage<T> implements Delivery<T> {
+final class LeasedMessage<T> implements LeasedDelivery<T> {
     private static final Logger LOG = LoggerFactory.getLogger(LeasedMessage.class);
 
     private final Leases<T> leases;
@@ -33,10 +33,7 @@ final class LeasedMessage<T> implements Delivery<T> {
     volatile boolean settled;
 
     /** The last attempt to settle it by this object, unless that is an ack with sends. */
-    volatile @Nullable Ending<T> ending;
-
-    /** @param done gives those that were stale; fails if none was settled, or if that is not known */
-    record Ending<T>(Settlement how, CompletableFuture<List<LeasedMessage<T>>> done) {}
+    volatile @Nullable Attempt<T> ending;
 
     /** Whether its batch tried to settle it, and does not know whether that worked. */
     volatile boolean tried;
@@ -50,6 +47,7 @@ final class LeasedMessage<T> implements Delivery<T> {
      */
     volatile boolean ended;
 
+    @GuardedBy("this")
     private @Nullable Message<T> message;
 
     LeasedMessage(Leases<T> leases, FetchedMessage taken) {
@@ -57,6 +55,36 @@ final class LeasedMessage<T> implements Delivery<T> {
         this.taken = taken;
         this.lease = Objects.requireNonNull(taken.lease(), "it was taken, not leased");
         this.ends = lease.endsNanos();
+    }
+
+    @Override
+    public int size() {
+        return taken.size();
+    }
+
+    @Override
+    public long queueUid() {
+        return taken.queueUid();
+    }
+
+    @Override
+    public long leaseNanos() {
+        return lease.nanos();
+    }
+
+    @Override
+    public boolean isSettled() {
+        return settled;
+    }
+
+    @Override
+    public boolean hasEnded() {
+        return ended;
+    }
+
+    @Override
+    public @Nullable Attempt<T> lastAttempt() {
+        return ending;
     }
 
     /** As the state identifies it. */
@@ -108,7 +136,7 @@ final class LeasedMessage<T> implements Delivery<T> {
     /** Fails with a {@link StaleDeliveryException} when nothing was done. Completed on the replica's threads. */
     CompletableFuture<@Nullable Void> settleAsync(Settlement how) {
         return Calls.offEngine(
-                leases.settle(List.of(this), how),
+                leases.settleOwn(List.of(this), how),
                 stale -> {
                     if (!stale.isEmpty()) {
                         throw leases.stale(id());
@@ -119,7 +147,7 @@ final class LeasedMessage<T> implements Delivery<T> {
     }
 
     /** It is being settled. A close that follows must not undo what may have been done. */
-    void settling(Ending<T> by) {
+    void settling(Attempt<T> by) {
         if (by.how().kind() != Settlement.Kind.EXTEND) {
             settled = true;
             tried = false;

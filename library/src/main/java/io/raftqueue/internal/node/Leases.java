@@ -6,6 +6,7 @@ import io.raftqueue.KeyReusedException;
 import io.raftqueue.Message;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.QueueFullException;
+import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -41,11 +43,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Settles the leased messages of one queue.
+ * Leases and settles the messages of one queue, for callers and workers.
  *
  * @param <T> the payload type
  */
-final class Leases<T> {
+final class Leases<T> implements WorkSource<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
 
     private final ReplicatedQueue<T> queue;
@@ -66,9 +68,33 @@ final class Leases<T> {
         return queue.decoded(encoded, "it is leased, will be delivered again unless it is settled, and");
     }
 
-    /** For a handler that gets them at once. */
-    Deliveries<T> together(List<LeasedMessage<T>> leased) {
-        return new Batch(leased);
+    @Override
+    public String name() {
+        return queue.name();
+    }
+
+    @Override
+    public QueueSettings settings() {
+        return node.settings(queue.name());
+    }
+
+    @Override
+    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor answers) {
+        return queue.leaseFor(max, waitNanos, answers);
+    }
+
+    @Override
+    public Deliveries<T> together(List<LeasedDelivery<T>> deliveries) {
+        return new Batch(own(deliveries));
+    }
+
+    @Override
+    public CompletableFuture<List<LeasedDelivery<T>>> settle(List<LeasedDelivery<T>> deliveries, Settlement how) {
+        return settleOwn(own(deliveries), how);
+    }
+
+    private List<LeasedMessage<T>> own(List<LeasedDelivery<T>> deliveries) {
+        return deliveries.stream().map(each -> (LeasedMessage<T>) each).toList();
     }
 
     /** The messages that one caller leased. */
@@ -86,23 +112,26 @@ final class Leases<T> {
      * Settles deliveries in one step: they are from the same life of the queue. Completed on the replica's threads, with the
      * stale ones, for which nothing was done.
      */
-    CompletableFuture<List<LeasedMessage<T>>> settle(List<LeasedMessage<T>> together, Settlement how) {
+    CompletableFuture<List<LeasedDelivery<T>>> settleOwn(List<LeasedMessage<T>> together, Settlement how) {
         long begun = System.nanoTime();
         CompletableFuture<Result> result = submit(
                 together.get(0).taken.queueUid(),
                 together.stream().map(LeasedMessage::named).toList(),
                 how); // may throw
-        CompletableFuture<List<LeasedMessage<T>>> done = Calls.offEngine(
+        CompletableFuture<List<LeasedDelivery<T>>> done = Calls.offEngine(
                 result,
                 answer -> {
                     Set<Integer> stale = new HashSet<>(stale(answer, together.size()));
                     for (int i = 0; i < together.size(); i++) {
                         together.get(i).wasSettled(how, stale.contains(i), begun);
                     }
-                    return stale.stream().sorted().map(together::get).toList();
+                    return stale.stream()
+                            .sorted()
+                            .<LeasedDelivery<T>>map(together::get)
+                            .toList();
                 },
                 Runnable::run);
-        var ending = new LeasedMessage.Ending<>(how, done);
+        var ending = new LeasedDelivery.Attempt<>(how, done);
         together.forEach(each -> each.settling(ending));
         return done;
     }
@@ -165,8 +194,7 @@ final class Leases<T> {
     void tellIfDead(LeasedMessage<T> message, Settlement how) {
         boolean rejected = how.kind() == Settlement.Kind.REJECT;
         int count = message.deliveryCount();
-        if (rejected
-                || (how.kind() == Settlement.Kind.NACK && HandlerFailures.isLast(node.settings(queue.name()), count))) {
+        if (rejected || (how.kind() == Settlement.Kind.NACK && message.isLast(settings()))) {
             deadLetters.add(
                     "message " + message.id() + " of queue " + queue.name() + " is a dead letter now: "
                             + (rejected ? "it was rejected" : "it failed for the last of " + count + " times")
@@ -175,9 +203,9 @@ final class Leases<T> {
         }
     }
 
-    /** Extends the leases of one worker's messages. If that fails, the worker's next check tries again. */
-    void extend(List<LeasedMessage<T>> leased, long leaseNanos) {
-        leased.stream()
+    @Override
+    public void extend(List<LeasedDelivery<T>> deliveries, long leaseNanos) {
+        own(deliveries).stream()
                 .collect(Collectors.groupingBy(each -> each.taken.queueUid()))
                 .forEach((queueUid, those) -> {
                     for (int from = 0; from < those.size(); from += DeliveryCommand.MOST) {
@@ -297,7 +325,8 @@ final class Leases<T> {
                 });
     }
 
-    StaleDeliveryException stale(long id) {
+    @Override
+    public StaleDeliveryException stale(long id) {
         return new StaleDeliveryException("nothing was done for message " + id + " of queue " + queue.name()
                 + ": its lease ended, and it was delivered again, became a dead letter or was removed since; its work may"
                 + " be done twice. Extend the lease while the work goes on, or set a longer one");
@@ -330,9 +359,9 @@ final class Leases<T> {
             if (open.isEmpty()) {
                 return List.of();
             }
-            CompletableFuture<List<LeasedMessage<T>>> done = Leases.this.settle(open, how);
+            CompletableFuture<List<LeasedDelivery<T>>> done = settleOwn(open, how);
             open.forEach(each -> each.tried = true);
-            List<LeasedMessage<T>> stale = Calls.await(done);
+            List<LeasedDelivery<T>> stale = Calls.await(done);
             open.forEach(each -> each.tried = false);
             return List.copyOf(stale);
         }

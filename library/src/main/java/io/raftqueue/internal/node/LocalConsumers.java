@@ -69,8 +69,18 @@ final class LocalConsumers {
         return lines.subMap(queue + END, queue + (char) (END + 1)).values();
     }
 
+    /** Queues a caller. It waits up to {@code waitNanos} for a message, and then up to its own timeout for the cluster. */
+    void enter(String queue, Asking how, Caller<?> caller, long waitNanos) {
+        withCallers(queue, how, callers -> callers.enter(caller, waitNanos));
+    }
+
+    /** The number of lines in memory. For tests. */
+    int lineCount() {
+        return lines.size();
+    }
+
     /** Calls {@code what} with the callers of a queue, and again with new ones if those were just given up. */
-    void withCallers(String queue, Asking how, Predicate<WaitingCallers> what) {
+    private void withCallers(String queue, Asking how, Predicate<WaitingCallers> what) {
         String line = queue + END + (how.leases() ? how.leaseMillis() : "");
         WaitingCallers callers = lines.get(line);
         while (callers == null || !what.test(callers)) {
@@ -99,8 +109,8 @@ final class LocalConsumers {
     }
 
     /** A handle was closed: its callers wait no longer. */
-    void closed(Handle handle, String queue, Supplier<RuntimeException> why) {
-        of(queue).forEach(callers -> callers.stop(caller -> caller.waits && caller.handle == handle, why));
+    void closed(Lifecycle handle, String queue, Supplier<RuntimeException> why) {
+        of(queue).forEach(callers -> callers.stop(caller -> caller.waits && caller.owner == handle, why));
     }
 
     int inFlight(String queue) {

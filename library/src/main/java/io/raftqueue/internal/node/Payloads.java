@@ -8,10 +8,9 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.text.Causes;
 import java.util.LinkedHashMap;
 import java.util.Objects;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Converts users' payloads to stored messages and back, and checks the limits. */
 final class Payloads<T> {
@@ -53,7 +52,8 @@ final class Payloads<T> {
                     which(number, "a " + payload.getClass().getName())
                             + (number == 0 ? "" : ", a " + payload.getClass().getName() + ",")
                             + " cannot be encoded for queue " + queue + " by "
-                            + textOf(codec, codec::toString) + ": " + textOf(e, e::getMessage) + "; nothing was sent",
+                            + Causes.textOf(codec, codec::toString) + ": " + Causes.textOf(e, e::getMessage)
+                            + "; nothing was sent",
                     null,
                     e);
         }
@@ -101,7 +101,8 @@ final class Payloads<T> {
             throw new CodecException(
                     "message " + message.id() + " of queue " + queue + " (" + message.contentType() + ", "
                             + message.payload().length + " bytes) cannot be decoded by "
-                            + textOf(codec, codec::toString) + ": " + textOf(e, e::getMessage) + "; " + where
+                            + Causes.textOf(codec, codec::toString) + ": " + Causes.textOf(e, e::getMessage) + "; "
+                            + where
                             + " is in this exception, see undecoded()",
                     message,
                     e);
@@ -112,15 +113,6 @@ final class Payloads<T> {
     private static void keepInterrupt(Throwable failure) {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    /** The text that a user's object gives, or the name of its class if that fails. */
-    static String textOf(Object who, Supplier<@Nullable String> text) {
-        try {
-            return String.valueOf(text.get());
-        } catch (RuntimeException | Error e) {
-            return who.getClass().getName();
         }
     }
 }

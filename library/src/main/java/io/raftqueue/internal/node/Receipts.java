@@ -4,7 +4,6 @@ import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.function.LongSupplier;
@@ -32,11 +31,6 @@ final class Receipts {
     /** @param secret that all members share; 0 until something was leased */
     Receipts(LongSupplier secret) {
         this.secret = secret;
-    }
-
-    /** A secret to propose with a lease, for a cluster that has none. */
-    static long newSecret() {
-        return 1 + (new SecureRandom().nextLong() >>> 2);
     }
 
     String write(long queueUid, Delivery delivery) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.KeyReusedException;
@@ -19,6 +20,8 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.Tracing;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
@@ -40,19 +43,17 @@ import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -81,12 +82,10 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     final Traces traces = new Traces(this::stateDecides);
 
     /** What this node does for programs that are no members; null before one asks. */
+    @GuardedBy("this")
     private @Nullable ClientService clientService;
 
-    private final Map<HandlingWorker<?>, Handle> workers = new ConcurrentHashMap<>();
-
-    /** The threads that run handlers, with their workers. Closing waits for handlers, so they must not wait for it. */
-    final Map<Thread, HandlingWorker<?>> handlers = new ConcurrentHashMap<>();
+    final Workers workers;
 
     private final List<Runnable> whenClosed = new CopyOnWriteArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();
@@ -119,6 +118,8 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 System::nanoTime,
                 options.maxMessageBytes(),
                 new FetchedBytes(memoryForTaken, taken));
+        Executor readers = threads.readers();
+        this.workers = new Workers(backend.id(), threads.timer, readers, threads, this::close);
         started.complete(consumers);
     }
 
@@ -252,7 +253,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     @Override
     public CompletableFuture<Void> configureQueue(String name, UnaryOperator<QueueSettings> change, Duration deadline) {
         Name.checked("queue name", name);
-        return offEngine(configure(name, change, ReplicatedQueue.nanos(deadline)));
+        return offEngine(configure(name, change, Calls.nanos(deadline)));
     }
 
     /** Changes those settings that {@code change} changes, for the whole cluster. */
@@ -417,7 +418,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     private void close(boolean inGoodOrder) {
         if (!lifecycle.beginClose()) {
-            if (!handlers.containsKey(Thread.currentThread())) { // the first close waits for handlers
+            if (!workers.isHandlerThread()) { // the first close waits for handlers
                 lifecycle.awaitClosed();
             }
             return;
@@ -426,7 +427,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         Supplier<RuntimeException> why = this::closedException;
         try {
             if (inGoodOrder) {
-                endWorkers(handle -> true);
+                workers.closeAll();
             }
             lifecycle.stop(why);
             whenClosed.forEach(Runnable::run);
@@ -466,40 +467,14 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         lifecycle.checkRunning();
     }
 
-    /**
-     * Begins a worker, which ends when its handle is closed.
-     *
-     * @param maker creates the worker, with what it must run when it is closed
-     */
-    <T> HandlingWorker<T> work(Handle handle, Function<Runnable, HandlingWorker<T>> maker) {
-        var itself = new CompletableFuture<HandlingWorker<T>>();
-        HandlingWorker<T> worker = maker.apply(() -> workers.remove(itself.join()));
-        itself.complete(worker);
-        workers.put(worker, handle);
-        // Check only now, because closing sets its flag first and then looks for workers.
-        Supplier<RuntimeException> refusal = lifecycle.isClosing() ? this::closedException : handle.closing();
-        if (refusal != null) {
-            worker.close();
-            throw refusal.get();
-        }
-        worker.ask();
-        return worker;
-    }
-
-    /** Closes the workers of a handle, all at the same time. */
-    void endWorkers(Handle handle) {
-        endWorkers(handle::equals);
-    }
-
-    private void endWorkers(Predicate<Handle> which) {
-        List<HandlingWorker<?>> ending = new ArrayList<>();
-        workers.forEach((worker, handle) -> {
-            if (which.test(handle)) {
-                worker.stop();
-                ending.add(worker);
-            }
-        });
-        ending.forEach(HandlingWorker::close);
+    /** Starts a worker, which ends when its handle is closed. */
+    <T> Worker subscribe(Handle handle, WorkSource<T> source, WorkerOptions options, Work<T> work) {
+        return workers.start(
+                source,
+                options,
+                work,
+                handle.lifecycle,
+                () -> lifecycle.isClosing() ? this::closedException : handle.closing());
     }
 
     Lock turnOfSenders(String queue) {

@@ -295,7 +295,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public @Nullable T poll(Duration wait) throws InterruptedException {
-        return payload(get(Asking.TAKE, 1, nanos(wait)));
+        return payload(get(Asking.TAKE, 1, Calls.nanos(wait)));
     }
 
     @Override
@@ -306,7 +306,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public List<Message<T>> poll(int max, Duration wait) throws InterruptedException {
-        return new TakenBatch<>(this, get(Asking.TAKE, atLeastOne(max), nanos(wait))).messages();
+        return new TakenBatch<>(this, get(Asking.TAKE, atLeastOne(max), Calls.nanos(wait))).messages();
     }
 
     @Override
@@ -316,12 +316,13 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public CompletableFuture<@Nullable T> pollAsync(Duration wait) {
-        return ask(Asking.TAKE, 1, nanos(wait), node.threads, this::payload);
+        return ask(Asking.TAKE, 1, Calls.nanos(wait), node.threads, this::payload);
     }
 
     @Override
     public CompletableFuture<TakenMessages<T>> pollAsync(int max, Duration wait) {
-        return ask(Asking.TAKE, atLeastOne(max), nanos(wait), node.threads, taken -> new TakenBatch<>(this, taken));
+        return ask(
+                Asking.TAKE, atLeastOne(max), Calls.nanos(wait), node.threads, taken -> new TakenBatch<>(this, taken));
     }
 
     /** Fetches up to {@code max} messages that are there now. */
@@ -347,8 +348,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     private <R extends @Nullable Object> Caller<R> ask(
             Asking how, int max, long waitNanos, Executor answers, Function<List<FetchedMessage>, R> answer) {
-        var caller = new Caller<>(handle, max, timeoutNanos, answers, answer);
-        node.consumers.withCallers(name, how, callers -> callers.enter(caller, waitNanos));
+        var caller = new Caller<>(handle.lifecycle, max, timeoutNanos, answers, answer);
+        node.consumers.enter(name, how, caller, waitNanos);
         return caller;
     }
 
@@ -357,14 +358,6 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             throw new IllegalArgumentException("max is " + max + ": it is 1 or more");
         }
         return max;
-    }
-
-    /** Converts any duration; more than ten years mean forever. */
-    static long nanos(Duration wait) {
-        if (wait.isNegative()) {
-            return 0;
-        }
-        return wait.compareTo(Duration.ofDays(3650)) > 0 ? FOREVER : wait.toNanos();
     }
 
     /** The payload of the one message that was taken, or null if there was none. */
@@ -399,12 +392,12 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public @Nullable Delivery<T> lease(Duration wait) throws InterruptedException {
-        return delivery(get(Asking.LEASE, 1, nanos(wait)));
+        return delivery(get(Asking.LEASE, 1, Calls.nanos(wait)));
     }
 
     @Override
     public CompletableFuture<@Nullable Delivery<T>> leaseAsync(Duration wait) {
-        return ask(Asking.LEASE, 1, nanos(wait), node.threads, this::delivery);
+        return ask(Asking.LEASE, 1, Calls.nanos(wait), node.threads, this::delivery);
     }
 
     /** The one message that was leased, or null if there was none. */
@@ -414,18 +407,18 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public Deliveries<T> lease(int max, Duration wait) throws InterruptedException {
-        return leases.deliveries(get(Asking.LEASE, atLeastOne(max), nanos(wait)));
+        return leases.deliveries(get(Asking.LEASE, atLeastOne(max), Calls.nanos(wait)));
     }
 
     @Override
     public CompletableFuture<Deliveries<T>> leaseAsync(int max, Duration wait) {
-        return ask(Asking.LEASE, atLeastOne(max), nanos(wait), node.threads, leases::deliveries);
+        return ask(Asking.LEASE, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
     }
 
     @Override
     public CompletableFuture<Deliveries<T>> leaseAsync(int max, Duration wait, Duration lease) {
         Asking how = Asking.lease(lease);
-        return ask(how, atLeastOne(max), nanos(wait), node.threads, leases::deliveries);
+        return ask(how, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
     }
 
     CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos, Executor answers) {
@@ -452,7 +445,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     private Worker subscribe(WorkerOptions options, Work<T> work) {
         handle.checkOpen();
-        return node.work(handle, whenClosed -> new HandlingWorker<>(this, node, options, work, whenClosed));
+        return node.subscribe(handle, leases, options, work);
     }
 
     @Override

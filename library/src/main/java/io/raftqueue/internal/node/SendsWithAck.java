@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
@@ -13,7 +14,11 @@ final class SendsWithAck implements Sends {
     static final long MOST_BYTES = 16 << 20;
 
     private final ReplicatedNode node;
+
+    @GuardedBy("this")
     private final List<SendingCommand.To> all = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean over;
 
     SendsWithAck(ReplicatedNode node) {

@@ -41,14 +41,14 @@ final class Settling<T> {
      */
     void settle(HandlerRun<T> run, Settlement outcome, boolean cutOff) {
         boolean returned = outcome.kind() == Settlement.Kind.ACK;
-        List<LeasedMessage<T>> open = new ArrayList<>(run.messages.size());
-        Map<LeasedMessage.Ending<T>, List<LeasedMessage<T>>> own = new LinkedHashMap<>();
+        List<LeasedDelivery<T>> open = new ArrayList<>(run.messages.size());
+        Map<LeasedDelivery.Attempt<T>, List<LeasedDelivery<T>>> own = new LinkedHashMap<>();
         int over = 0;
-        for (LeasedMessage<T> each : run.messages) {
-            LeasedMessage.Ending<T> ending = each.ending;
+        for (LeasedDelivery<T> each : run.messages) {
+            LeasedDelivery.Attempt<T> ending = each.lastAttempt();
             if (ending != null) {
                 own.computeIfAbsent(ending, none -> new ArrayList<>()).add(each);
-            } else if (cutOff || each.settled) {
+            } else if (cutOff || each.isSettled()) {
                 over++;
             } else {
                 open.add(each);
@@ -64,15 +64,15 @@ final class Settling<T> {
     }
 
     /** @param together from the same life of the queue */
-    void settle(HandlerRun<T> run, List<LeasedMessage<T>> together, Settlement how) {
-        await(run, together, Calls.begin(() -> worker.queue.leases.settle(together, how)), how);
+    void settle(HandlerRun<T> run, List<LeasedDelivery<T>> together, Settlement how) {
+        await(run, together, Calls.begin(() -> worker.queue.settle(together, how)), how);
     }
 
     /** @param how to try it again if {@code attempt} fails */
     private void await(
             HandlerRun<T> run,
-            List<LeasedMessage<T>> together,
-            CompletableFuture<List<LeasedMessage<T>>> attempt,
+            List<LeasedDelivery<T>> together,
+            CompletableFuture<List<LeasedDelivery<T>>> attempt,
             Settlement how) {
         Calls.whenDone(attempt, (stale, failure) -> {
             Throwable cause = failure == null ? null : Causes.unwrapped(failure);
@@ -92,9 +92,9 @@ final class Settling<T> {
         });
     }
 
-    private void tellStale(LeasedMessage<T> message, Settlement how) {
+    private void tellStale(LeasedDelivery<T> message, Settlement how) {
         if (how.kind() == Settlement.Kind.ACK) {
-            String why = worker.queue.leases.stale(message.id()).getMessage();
+            String why = worker.queue.stale(message.id()).getMessage();
             LOG.warn("{} was handled, and may be handled again: {}", message, why);
         } else {
             LOG.debug("{} was settled before, or delivered again", message);

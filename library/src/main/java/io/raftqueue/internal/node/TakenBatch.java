@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Message;
 import io.raftqueue.TakenMessages;
 import java.util.ArrayList;
@@ -16,8 +17,14 @@ import org.jspecify.annotations.Nullable;
 final class TakenBatch<T> implements TakenMessages<T> {
     private final ReplicatedQueue<T> queue;
     private final List<FetchedMessage> taken;
+
+    @GuardedBy("this")
     private @Nullable List<Message<T>> messages;
+
+    @GuardedBy("this")
     private @Nullable RuntimeException undecodable;
+
+    @GuardedBy("this")
     private @Nullable CompletableFuture<Void> back;
 
     TakenBatch(ReplicatedQueue<T> queue, List<FetchedMessage> taken) {
@@ -36,6 +43,7 @@ final class TakenBatch<T> implements TakenMessages<T> {
         return messages;
     }
 
+    @GuardedBy("this")
     private List<Message<T>> decoded() {
         var decoded = new ArrayList<Message<T>>(taken.size());
         for (FetchedMessage next : taken) {

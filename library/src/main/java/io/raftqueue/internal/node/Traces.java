@@ -4,6 +4,7 @@ import io.raftqueue.Handler;
 import io.raftqueue.Tracing;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.text.Causes;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -91,6 +92,6 @@ final class Traces {
     }
 
     private void failed(String what, Throwable why) {
-        warnings.add(what + ": " + Payloads.textOf(why, why::toString), System.nanoTime());
+        warnings.add(what + ": " + Causes.textOf(why, why::toString), System.nanoTime());
     }
 }

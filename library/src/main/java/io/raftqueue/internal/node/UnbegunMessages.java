@@ -17,11 +17,11 @@ final class UnbegunMessages<T> {
     private static final long FOREVER = Long.MAX_VALUE;
 
     private final HandlingWorker<T> worker;
-    private final ReplicatedQueue<T> queue;
+    private final WorkSource<T> queue;
     private final Work<T> work;
     private final Deque<HandlerRun<T>> runs = new ArrayDeque<>();
 
-    UnbegunMessages(HandlingWorker<T> worker, ReplicatedQueue<T> queue, Work<T> work) {
+    UnbegunMessages(HandlingWorker<T> worker, WorkSource<T> queue, Work<T> work) {
         this.worker = worker;
         this.queue = queue;
         this.work = work;
@@ -41,11 +41,11 @@ final class UnbegunMessages<T> {
      * it a dead letter has a call for itself: else one bad message would make dead letters of its neighbours.
      */
     List<HandlerRun<T>> add(Deliveries<T> deliveries) {
-        QueueSettings settings = batches() ? queue.node.settings(queue.name()) : QueueSettings.DEFAULTS;
+        QueueSettings settings = batches() ? queue.settings() : QueueSettings.DEFAULTS;
         List<HandlerRun<T>> made = new ArrayList<>();
         for (Delivery<T> each : deliveries) {
-            var message = (LeasedMessage<T>) each;
-            boolean alone = !batches() || HandlerFailures.isLast(settings, message.deliveryCount());
+            var message = (LeasedDelivery<T>) each;
+            boolean alone = !batches() || message.isLast(settings);
             HandlerRun<T> last = runs.peekLast();
             if (!alone && last != null && last.takes(message)) {
                 last.add(message);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NotAllowedException;
@@ -49,22 +50,33 @@ final class WaitingCallers {
     private final Asking how;
     private final LocalConsumers consumers;
 
+    @GuardedBy("this")
     private final CallerLine line = new CallerLine();
+
+    @GuardedBy("this")
     private final Fetches fetches;
+
     private final FetchCommands commands;
     private final Handovers handovers;
+
+    @GuardedBy("this")
     private final Deadlines deadlines;
+
     private final CallerFailures failures;
 
     /** Callers in line that do not wait for a message, and for whom nothing is in flight. */
+    @GuardedBy("this")
     private final Set<Caller<?>> notWaiting = new LinkedHashSet<>();
 
     /** True for a short time after a failure. */
+    @GuardedBy("this")
     private boolean paused;
 
     /** Whether only memory was missing to begin the next fetch. */
+    @GuardedBy("this")
     private boolean noMemory;
 
+    @GuardedBy("this")
     private boolean retired;
 
     WaitingCallers(String queue, Asking how, LocalConsumers consumers) {
@@ -83,18 +95,20 @@ final class WaitingCallers {
      * False when this object was given up, see {@link #retire}.
      */
     boolean enter(Caller<?> caller, long waitNanos) {
-        return change(outside -> {
-            Supplier<RuntimeException> ended = caller.handle.ended();
-            Supplier<RuntimeException> refusal = ended != null ? ended : consumers.lifecycle.refusal();
-            if (refusal != null) {
-                outside.add(() -> caller.fail(refusal.get()));
-            } else {
-                caller.leaving = () -> leave(caller);
-                line.add(caller);
-                deadlines.begin(caller, waitNanos, consumers.clock.getAsLong());
-                uncovered(caller, outside);
-            }
-        });
+        return change(outside -> onEnter(caller, waitNanos, outside));
+    }
+
+    private synchronized void onEnter(Caller<?> caller, long waitNanos, List<Runnable> outside) {
+        Supplier<RuntimeException> ended = caller.owner.refusal();
+        Supplier<RuntimeException> refusal = ended != null ? ended : consumers.lifecycle.refusal();
+        if (refusal != null) {
+            outside.add(() -> caller.fail(refusal.get()));
+        } else {
+            caller.leaving = () -> leave(caller);
+            line.add(caller);
+            deadlines.begin(caller, waitNanos, consumers.clock.getAsLong());
+            uncovered(caller, outside);
+        }
     }
 
     /** Gives up this object if it has no callers and messages, so that deleted queues use no memory. */
@@ -110,7 +124,8 @@ final class WaitingCallers {
      * Handles an event, then serves the callers in line for whom nothing is in flight. False when this object was given
      * up.
      *
-     * @param event changes the data, and adds to the list what must run outside the lock
+     * @param event changes the data, and adds to the list what must run outside the lock. Its {@code on...} method takes the
+     *     lock again, because {@code @GuardedBy} is not checked through a lambda
      */
     private boolean change(Consumer<List<Runnable>> event) {
         var outside = new ArrayList<Runnable>(4);
@@ -139,6 +154,7 @@ final class WaitingCallers {
     }
 
     /** Begins a fetch, or a check for an empty queue, for the callers in line for whom nothing is in flight. */
+    @GuardedBy("this")
     private void advance(List<Runnable> outside) {
         noMemory = false;
         // The messages of a cancelled fetch go back first: otherwise others would overtake them.
@@ -155,11 +171,13 @@ final class WaitingCallers {
     }
 
     /** Whether an answer will come soon, and serve more callers than a fetch now: that fetch is proposed after it. */
+    @GuardedBy("this")
     private boolean gathers() {
         return line.size - line.covered < fetches.callers && !fetches.quiet();
     }
 
     /** Covers as many callers as the fetches in flight are for. */
+    @GuardedBy("this")
     private void cover(List<Runnable> outside) {
         while (line.covered < fetches.callers) {
             Caller<?> next = line.coverNext();
@@ -179,6 +197,7 @@ final class WaitingCallers {
     }
 
     /** No fetch is in flight for this caller. */
+    @GuardedBy("this")
     private void uncovered(Caller<?> caller, List<Runnable> outside) {
         Supplier<RuntimeException> why = caller.stopped;
         if (why != null) {
@@ -195,6 +214,7 @@ final class WaitingCallers {
      * @param there how many messages this member knows of. It may lag behind the others: so the fetch is for no more
      *     callers, but asks for all that these want
      */
+    @GuardedBy("this")
     private void propose(long there, long bytesThere, List<Runnable> outside) {
 
         var callers = new ArrayList<Caller<?>>(1);
@@ -227,6 +247,7 @@ final class WaitingCallers {
     }
 
     /** Checks, for callers that do not wait, whether there are messages that this replica does not know yet. */
+    @GuardedBy("this")
     private void checkEmpty(List<Runnable> outside) {
         for (Caller<?> caller : notWaiting) {
             caller.checking = true;
@@ -237,24 +258,27 @@ final class WaitingCallers {
     }
 
     private void checked(Caller<?> caller, @Nullable Throwable failure) {
-        change(outside -> {
-            caller.checking = false;
-            boolean empty = isEmpty();
-            if (line.isCovered(caller)) { // by a fetch that began since: it may serve the caller
-                if (failure != null && caller.overdue) {
-                    fail(caller, outOfTime(caller), outside);
-                }
-            } else if (failure != null) {
-                fail(caller, Causes.unwrapped(failure), outside);
-            } else if (empty) {
-                none(caller, outside);
-            } else if (caller.inLine) {
-                uncovered(caller, outside);
+        change(outside -> onChecked(caller, failure, outside));
+    }
+
+    private synchronized void onChecked(Caller<?> caller, @Nullable Throwable failure, List<Runnable> outside) {
+        caller.checking = false;
+        boolean empty = isEmpty();
+        if (line.isCovered(caller)) { // by a fetch that began since: it may serve the caller
+            if (failure != null && caller.overdue) {
+                fail(caller, outOfTime(caller), outside);
             }
-        });
+        } else if (failure != null) {
+            fail(caller, Causes.unwrapped(failure), outside);
+        } else if (empty) {
+            none(caller, outside);
+        } else if (caller.inLine) {
+            uncovered(caller, outside);
+        }
     }
 
     /** Whether this replica shows no message, and none is on its way back. */
+    @GuardedBy("this")
     private boolean isEmpty() {
         return handovers.returning() + fetches.cancelled == 0
                 && Asking.ready(how, consumers.backend.figures(queue)) == 0;
@@ -270,18 +294,21 @@ final class WaitingCallers {
     }
 
     private void arrived(Fetch fetch, List<FetchedMessage> messages) {
-        change(outside -> {
-            fetches.settle(fetch, FetchedMessage.size(messages), outside);
-            if (fetch.underWay) {
-                fetch.arrived = messages;
-                serve(outside);
-            } else {
-                handovers.putBack(messages, outside); // nobody needs them any more
-            }
-        });
+        change(outside -> onArrived(fetch, messages, outside));
+    }
+
+    private synchronized void onArrived(Fetch fetch, List<FetchedMessage> messages, List<Runnable> outside) {
+        fetches.settle(fetch, FetchedMessage.size(messages), outside);
+        if (fetch.underWay) {
+            fetch.arrived = messages;
+            serve(outside);
+        } else {
+            handovers.putBack(messages, outside); // nobody needs them any more
+        }
     }
 
     /** Gives arrived messages to the first callers in line, in the order of the fetches. */
+    @GuardedBy("this")
     private void serve(List<Runnable> outside) {
         Fetch fetch = fetches.nextArrived();
         while (fetch != null && fetch.arrived != null) {
@@ -299,6 +326,7 @@ final class WaitingCallers {
     }
 
     /** Only to callers that were in line when the fetch was proposed: a later one may know of a purge since then. */
+    @GuardedBy("this")
     private void give(List<FetchedMessage> messages, long lastCaller, List<Runnable> outside) {
         int from = 0;
         Caller<?> first = line.first;
@@ -332,26 +360,7 @@ final class WaitingCallers {
         if (failure instanceof CancellationException) {
             return; // by fetches.cancelNeedless()
         }
-        change(outside -> {
-            boolean unknown = failure instanceof OutcomeUnknownException;
-            if (unknown) {
-                fetch.overdue = true; // it may still bring messages
-            } else {
-                fetches.settle(fetch, 0, outside);
-                if (fetches.remove(fetch)) {
-                    pause();
-                }
-                cover(outside);
-            }
-            for (Caller<?> caller : fetch.callers) {
-                boolean wantsToKnow = !caller.waits && caller.stopped == null && caller.due - fetch.deadline <= 0;
-                if (failure instanceof NotAllowedException
-                        || (wantsToKnow && (unknown || !line.isCovered(caller)))) { // else another fetch may serve it
-                    fail(caller, failure, outside);
-                }
-            }
-            serve(outside);
-        });
+        change(outside -> onFailed(fetch, failure, outside));
         if (failure instanceof NodeFailedException) {
             consumers.end(() -> new NodeFailedException(String.valueOf(failure.getMessage()), failure));
         } else if (failure instanceof ClosedException) {
@@ -359,6 +368,28 @@ final class WaitingCallers {
         }
     }
 
+    private synchronized void onFailed(Fetch fetch, Throwable failure, List<Runnable> outside) {
+        boolean unknown = failure instanceof OutcomeUnknownException;
+        if (unknown) {
+            fetch.overdue = true; // it may still bring messages
+        } else {
+            fetches.settle(fetch, 0, outside);
+            if (fetches.remove(fetch)) {
+                pause();
+            }
+            cover(outside);
+        }
+        for (Caller<?> caller : fetch.callers) {
+            boolean wantsToKnow = !caller.waits && caller.stopped == null && caller.due - fetch.deadline <= 0;
+            if (failure instanceof NotAllowedException
+                    || (wantsToKnow && (unknown || !line.isCovered(caller)))) { // else another fetch may serve it
+                fail(caller, failure, outside);
+            }
+        }
+        serve(outside);
+    }
+
+    @GuardedBy("this")
     private void pause() {
         if (!paused) {
             var unused = consumers.timer.schedule(this::resume, PAUSE_NANOS, TimeUnit.NANOSECONDS);
@@ -367,7 +398,11 @@ final class WaitingCallers {
     }
 
     private void resume() {
-        change(outside -> paused = false);
+        change(outside -> onResume());
+    }
+
+    private synchronized void onResume() {
+        paused = false;
     }
 
     /**
@@ -375,31 +410,36 @@ final class WaitingCallers {
      * in line on.
      */
     private void lost(Fetch fetch) {
-        change(outside -> {
-            fetches.settle(fetch, 0, outside);
-            if (fetches.remove(fetch)) { // else it was cancelled, or failed for sure
-                Caller<?> first = line.first;
-                for (int left = fetch.callers.size();
-                        left > 0 && first != null && first.number <= fetch.lastCaller;
-                        left--) {
-                    fail(first, failures.unknown("its answer is lost"), outside);
-                    first = line.first;
-                }
-                serve(outside);
+        change(outside -> onLost(fetch, outside));
+    }
+
+    private synchronized void onLost(Fetch fetch, List<Runnable> outside) {
+        fetches.settle(fetch, 0, outside);
+        if (fetches.remove(fetch)) { // else it was cancelled, or failed for sure
+            Caller<?> first = line.first;
+            for (int left = fetch.callers.size();
+                    left > 0 && first != null && first.number <= fetch.lastCaller;
+                    left--) {
+                fail(first, failures.unknown("its answer is lost"), outside);
+                first = line.first;
             }
-        });
+            serve(outside);
+        }
     }
 
     /** The caller wants no message any more: it has cancelled or completed its future. */
     void leave(Caller<?> caller) {
-        change(outside -> {
-            if (!handovers.takeBack(caller, outside)) {
-                remove(caller);
-            }
-        });
+        change(outside -> onLeave(caller, outside));
+    }
+
+    private synchronized void onLeave(Caller<?> caller, List<Runnable> outside) {
+        if (!handovers.takeBack(caller, outside)) {
+            remove(caller);
+        }
     }
 
     /** Removes a caller from the line; false if it is not there. */
+    @GuardedBy("this")
     private boolean remove(Caller<?> caller) {
         if (!line.remove(caller)) {
             return false;
@@ -412,12 +452,14 @@ final class WaitingCallers {
         return true;
     }
 
+    @GuardedBy("this")
     private void none(Caller<?> caller, List<Runnable> outside) {
         if (remove(caller)) {
             outside.add(caller::none);
         }
     }
 
+    @GuardedBy("this")
     private void fail(Caller<?> caller, Throwable failure, List<Runnable> outside) {
         if (remove(caller)) {
             outside.add(() -> caller.fail(failure));
@@ -429,18 +471,21 @@ final class WaitingCallers {
      * will answer soon.
      */
     private void timeIsUp() {
-        change(outside -> {
-            long now = consumers.clock.getAsLong();
-            for (Caller<?> caller : deadlines.over(now)) {
-                if (caller.waits) {
-                    endWait(caller, now, outside);
-                } else if (!deadlines.awaitsReplica(caller, now)) {
-                    fail(caller, outOfTime(caller), outside);
-                }
-            }
-        });
+        change(outside -> onTimeout(outside));
     }
 
+    private synchronized void onTimeout(List<Runnable> outside) {
+        long now = consumers.clock.getAsLong();
+        for (Caller<?> caller : deadlines.over(now)) {
+            if (caller.waits) {
+                endWait(caller, now, outside);
+            } else if (!deadlines.awaitsReplica(caller, now)) {
+                fail(caller, outOfTime(caller), outside);
+            }
+        }
+    }
+
+    @GuardedBy("this")
     private void endWait(Caller<?> caller, long now, List<Runnable> outside) {
         deadlines.remove(caller);
         deadlines.begin(caller, 0, now);
@@ -449,6 +494,7 @@ final class WaitingCallers {
         }
     }
 
+    @GuardedBy("this")
     private RuntimeException outOfTime(Caller<?> caller) {
         return line.isCovered(caller)
                 ? failures.unknown("the time was up; if it was, it is put back")
@@ -457,22 +503,25 @@ final class WaitingCallers {
 
     /** Fails these callers at once, except those that a fetch in flight may serve: they fail if it does not. */
     void stop(Predicate<Caller<?>> which, Supplier<RuntimeException> why) {
-        change(outside -> {
-            long now = consumers.clock.getAsLong();
-            Caller<?> next = line.first;
-            while (next != null) {
-                Caller<?> caller = next;
-                next = caller.after;
-                if (which.test(caller)) {
-                    caller.stopped = why;
-                    if (caller.waits) {
-                        endWait(caller, now, outside);
-                    } else if (!line.isCovered(caller)) {
-                        uncovered(caller, outside);
-                    }
+        change(outside -> onStop(which, why, outside));
+    }
+
+    private synchronized void onStop(
+            Predicate<Caller<?>> which, Supplier<RuntimeException> why, List<Runnable> outside) {
+        long now = consumers.clock.getAsLong();
+        Caller<?> next = line.first;
+        while (next != null) {
+            Caller<?> caller = next;
+            next = caller.after;
+            if (which.test(caller)) {
+                caller.stopped = why;
+                if (caller.waits) {
+                    endWait(caller, now, outside);
+                } else if (!line.isCovered(caller)) {
+                    uncovered(caller, outside);
                 }
             }
-        });
+        }
     }
 
     /** Whether no messages are on their way to a caller or back. */
@@ -489,14 +538,16 @@ final class WaitingCallers {
 
     /** The replica gives no more answers: fails all callers. */
     void abandon(Supplier<RuntimeException> why) {
-        change(outside -> {
-            Caller<?> first = line.first;
-            while (first != null) {
-                fail(first, failures.unknown(why), outside);
-                first = line.first;
-            }
-            handovers.abandon(() -> failures.unknown(why), outside);
-        });
+        change(outside -> onAbandon(why, outside));
+    }
+
+    private synchronized void onAbandon(Supplier<RuntimeException> why, List<Runnable> outside) {
+        Caller<?> first = line.first;
+        while (first != null) {
+            fail(first, failures.unknown(why), outside);
+            first = line.first;
+        }
+        handovers.abandon(() -> failures.unknown(why), outside);
     }
 
     /** Messages that were removed, and neither handed to a caller yet nor put back. */

@@ -28,6 +28,6 @@ record Work<T>(int most, long fillNanos, BatchHandler<T> handler) {
             throw new IllegalArgumentException("fill is " + TimeText.of(fill)
                     + ": it is not negative, and shorter than maxRun, " + TimeText.of(maxRun));
         }
-        return new Work<>(max, ReplicatedQueue.nanos(fill), handler);
+        return new Work<>(max, Calls.nanos(fill), handler);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
@@ -37,9 +38,11 @@ final class Bodies {
     /** What was taken or leased: its caller reads it at once. */
     private final Map<Place, byte[]> received = new ConcurrentHashMap<>();
 
-    /** Guarded by itself, as the number of its bytes; the oldest ones first. */
+    /** The oldest ones first. */
+    @GuardedBy("this")
     private final Map<Place, Seen> seen = new LinkedHashMap<>();
 
+    @GuardedBy("this")
     private long seenBytes;
 
     void received(ClientAnswer answer) {
@@ -54,7 +57,7 @@ final class Bodies {
         if (answer.messages() == null) {
             return;
         }
-        synchronized (seen) {
+        synchronized (this) {
             for (StoredMessage message : answer.messages().messages()) {
                 note(new Place(message.bodyQueue(), message.body()), queue, message.id(), came);
                 if (message.errorQueue() != 0) {
@@ -69,6 +72,7 @@ final class Bodies {
         }
     }
 
+    @GuardedBy("this")
     private void note(Place place, String queue, long id, Map<Place, byte[]> came) {
         Seen now = new Seen(queue, id, came.get(place));
         Seen before = seen.remove(place); // so that it is the newest
@@ -86,7 +90,7 @@ final class Bodies {
     /** What is known of a message that was browsed; null if it was none, or long ago. */
     @Nullable
     Seen seen(long queue, long body) {
-        synchronized (seen) {
+        synchronized (this) {
             return seen.get(new Place(queue, body));
         }
     }

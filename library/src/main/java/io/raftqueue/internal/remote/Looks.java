@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.remote.Servers.Told;
 import io.raftqueue.internal.replica.call.OpenCall;
 import java.util.ArrayDeque;
@@ -22,7 +23,11 @@ final class Looks {
     private final Servers servers;
 
     private final Consumer<Told> onAnswer;
+
+    @GuardedBy("this")
     private final Queue<Looking> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private boolean underWay;
 
     /**

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
@@ -67,12 +68,16 @@ final class RequestLine {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition enough = lock.newCondition();
     private final Condition quiet = lock.newCondition();
+
+    @GuardedBy("lock")
     private final ArrayDeque<Asked> waiting = new ArrayDeque<>();
 
     /** For how many calls the thread waits. */
+    @GuardedBy("lock")
     private int expected = 1;
 
     /** Whether the thread has calls that are not answered. */
+    @GuardedBy("lock")
     private boolean underWay;
 
     // The fields from here on belong to the thread.
@@ -215,6 +220,7 @@ final class RequestLine {
         }
     }
 
+    @GuardedBy("lock")
     private List<Asked> pack() {
         List<Asked> packed = new ArrayList<>();
         int bytes = 0;

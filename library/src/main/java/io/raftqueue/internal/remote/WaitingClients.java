@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayList;
@@ -32,11 +33,24 @@ final class WaitingClients {
         }
     }
 
-    /** The clients that wait for one queue; guarded by itself. */
-    private static final class Line {
+    /** The clients that wait for one queue. */
+    private final class Line {
+        @GuardedBy("this")
         private final Set<Waiting> waiting = new LinkedHashSet<>();
+
+        @GuardedBy("this")
         private int woken;
+
+        @GuardedBy("this")
         private boolean gone;
+
+        @GuardedBy("this")
+        void dropIfUnused(String queue) {
+            gone = waiting.isEmpty() && woken == 0;
+            if (gone) {
+                lines.remove(queue, this);
+            }
+        }
     }
 
     private final QueueBackend backend;
@@ -73,15 +87,7 @@ final class WaitingClients {
     private void leave(String queue, Line line, Waiting client) {
         synchronized (line) {
             line.waiting.remove(client);
-            dropUnused(queue, line);
-        }
-    }
-
-    /** Call this with the lock of the line. */
-    private void dropUnused(String queue, Line line) {
-        line.gone = line.waiting.isEmpty() && line.woken == 0;
-        if (line.gone) {
-            lines.remove(queue, line);
+            line.dropIfUnused(queue);
         }
     }
 
@@ -110,7 +116,7 @@ final class WaitingClients {
                     () -> {
                         synchronized (line) {
                             line.woken -= next.size();
-                            dropUnused(queue, line);
+                            line.dropIfUnused(queue);
                         }
                         wake(queue);
                     },

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.text;
 
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** What went wrong, without what was wrapped around it on its way. */
 public final class Causes {
@@ -21,5 +23,14 @@ public final class Causes {
         }
         String message = innermost.getMessage() == null ? innermost.toString() : innermost.getMessage();
         return message.replaceAll("\\s*\\R\\s*", " ");
+    }
+
+    /** The text that a user's object gives, or the name of its class if that fails. */
+    public static String textOf(Object who, Supplier<@Nullable String> text) {
+        try {
+            return String.valueOf(text.get());
+        } catch (RuntimeException | Error e) {
+            return who.getClass().getName();
+        }
     }
 }

@@ -6,6 +6,7 @@ import io.raftqueue.ClosedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
@@ -98,7 +99,7 @@ final class CallersStory {
         Asked() {
             Executor answers = busy ? handlers::add : Runnable::run;
             caller = new Caller<>(
-                    new Handle("orders", null, () -> {}),
+                    new Lifecycle(),
                     random.nextInt(5) == 0 ? 10 : 1 + random.nextInt(2),
                     timeout,
                     answers,
@@ -254,7 +255,7 @@ final class CallersStory {
         var next = new Asked();
         asked.add(next);
         tell(next, "enters");
-        consumers.withCallers("orders", next.how, line -> line.enter(next.caller, next.wait));
+        consumers.enter("orders", next.how, next.caller, next.wait);
     }
 
     private void giveUp() {

@@ -17,6 +17,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.net.URL;
@@ -161,7 +162,7 @@ class HostileCodeTest {
 
     @Test
     void aCallerForWhomThereIsNoThreadTakesNothingFromTheNext() throws Exception {
-        var handle = new Handle("orders", lone.node, () -> {});
+        var handle = new Lifecycle();
         long patience = TimeUnit.SECONDS.toNanos(5);
         var unlucky = new Caller<>(
                 handle,
@@ -172,8 +173,8 @@ class HostileCodeTest {
                 },
                 messages -> messages);
         var next = new Caller<>(handle, 1, patience, Runnable::run, messages -> messages);
-        lone.node.consumers.withCallers("orders", Asking.TAKE, callers -> callers.enter(unlucky, Long.MAX_VALUE));
-        lone.node.consumers.withCallers("orders", Asking.TAKE, callers -> callers.enter(next, Long.MAX_VALUE));
+        lone.node.consumers.enter("orders", Asking.TAKE, unlucky, Long.MAX_VALUE);
+        lone.node.consumers.enter("orders", Asking.TAKE, next, Long.MAX_VALUE);
         queue.sendAll(List.of("a", "b"));
         assertThat(next.get(10, TimeUnit.SECONDS))
                 .extracting(message -> message.encoded().payload())

@@ -301,7 +301,7 @@ class PutBackTest {
             RaftQueue<String> asked = lone.node.queue("nowhere-" + i, PayloadCodec.string());
             assertThat(asked.poll()).isNull();
         }
-        assertThat(lone.node.consumers.lines.size()).isLessThan(100);
+        assertThat(lone.node.consumers.lineCount()).isLessThan(100);
     }
 
     @Test

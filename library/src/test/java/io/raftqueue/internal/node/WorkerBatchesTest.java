@@ -65,7 +65,7 @@ class WorkerBatchesTest extends CallersOfOneNode {
         queue.configure(settings -> settings.retryDelay(Duration.ZERO));
         queue.sendAll(List.of("a", "b", "c", "d"));
         List<HandlerFailure> failures = new CopyOnWriteArrayList<>();
-        try (LoggedLines lines = new LoggedLines(HandlerFailures.class);
+        try (LoggedLines lines = new LoggedLines(Workers.class.getPackageName() + ".HandlerFailures");
                 Worker worker = queue.subscribe(ONE.onFailure(failures::add), 10, Duration.ZERO, messages -> {
                     handled.add(payloads(messages));
                     if (handled.size() == 1) {

@@ -65,7 +65,7 @@ class WorkerInTroubleTest extends CallersOfOneNode {
         queue.configure(settings -> settings.maxDeliveries(3).retryDelay(Duration.ofMillis(4)));
         List<HandlerFailure> failures = new CopyOnWriteArrayList<>();
         var broken = new IllegalStateException("no such customer");
-        try (LoggedLines lines = new LoggedLines(HandlerFailures.class);
+        try (LoggedLines lines = new LoggedLines(Workers.class.getPackageName() + ".HandlerFailures");
                 Worker worker = queue.subscribe(WorkerOptions.of(1).onFailure(failures::add), delivery -> {
                     throw broken;
                 })) {
@@ -92,7 +92,7 @@ class WorkerInTroubleTest extends CallersOfOneNode {
     void manyFailuresDoNotFillTheLogButEachDeadLetterIsNamed() {
         queue.configure(settings -> settings.maxDeliveries(2).retryDelay(Duration.ZERO));
         queue.sendAll(Collections.nCopies(50, "poison"));
-        try (LoggedLines lines = new LoggedLines(HandlerFailures.class);
+        try (LoggedLines lines = new LoggedLines(Workers.class.getPackageName() + ".HandlerFailures");
                 Worker worker = queue.subscribe(1, delivery -> {
                     throw new IllegalStateException("no such customer");
                 })) {

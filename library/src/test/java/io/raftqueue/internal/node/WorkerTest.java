@@ -286,7 +286,7 @@ class WorkerTest {
             }
             new Thread(task).start();
         });
-        try (LoggedLines lines = new LoggedLines(HandlingWorker.class);
+        try (LoggedLines lines = new LoggedLines(Workers.class.getPackageName() + ".HandlingWorker");
                 Worker worker = queue.subscribe(options, delivery -> {
                     assertThat(delivery.deliveryCount()).isEqualTo(1);
                     handled.add(delivery.payload());
