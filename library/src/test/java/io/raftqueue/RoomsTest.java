@@ -167,6 +167,28 @@ class RoomsTest {
                         "javax.crypto..",
                         "javax.net.ssl..",
                         "org.slf4j.."),
+                room(INNER + "node.async..", API, INNER + "text..", "org.slf4j.."),
+                room(
+                        INNER + "node.fetch..",
+                        API,
+                        "io.raftqueue.codec..",
+                        INNER + "node.async..",
+                        INNER + "heap..",
+                        INNER + "lifecycle..",
+                        INNER + "queue..",
+                        INNER + "replica..",
+                        INNER + "text..",
+                        "org.slf4j.."),
+                room(
+                        INNER + "node.worker..",
+                        API,
+                        INNER + "node.async..",
+                        INNER + "lifecycle..",
+                        INNER + "net..",
+                        INNER + "queue..",
+                        INNER + "replica..",
+                        INNER + "text..",
+                        "org.slf4j.."),
                 room(
                         INNER + "remote..",
                         API,
@@ -278,6 +300,14 @@ class RoomsTest {
                         .and(DescribedPredicate.not(resideInAPackage(API)))
                         .and(DescribedPredicate.not(resideInAnyPackage("io.raftqueue.codec..", INNER + "text.."))))
                 .check(CLASSES);
+    }
+
+    @Test
+    void theNodePackagesHaveNoCycles() {
+        slices().matching("io.raftqueue.internal.(**)")
+                .should()
+                .beFreeOfCycles()
+                .check(CLASSES.that(resideInAPackage(INNER + "node..")));
     }
 
     @Test

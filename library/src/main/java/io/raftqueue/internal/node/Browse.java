@@ -1,6 +1,8 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;

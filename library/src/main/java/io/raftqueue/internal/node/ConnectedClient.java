@@ -6,6 +6,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.remote.RemoteReplica;
 import io.raftqueue.internal.text.HostPort;
 import java.nio.file.Path;

@@ -2,6 +2,8 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.StoredMessage;

@@ -4,6 +4,7 @@ import io.raftqueue.Message;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;

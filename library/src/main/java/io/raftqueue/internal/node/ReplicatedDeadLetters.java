@@ -5,6 +5,7 @@ import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.Result;

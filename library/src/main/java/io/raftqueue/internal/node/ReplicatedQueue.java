@@ -22,6 +22,11 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.node.fetch.Asking;
+import io.raftqueue.internal.node.fetch.Caller;
+import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.node.worker.Work;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -56,7 +61,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A queue over the node's replica: encodes and decodes in the caller's thread (or on the node's executor, for futures),
- * turns calls into commands and results into answers. Callers that wait for messages are in {@link WaitingCallers}.
+ * turns calls into commands and results into answers. Callers that wait for messages are in {@link io.raftqueue.internal.node.fetch.LocalConsumers}.
  *
  * @param <T> the payload type
  */

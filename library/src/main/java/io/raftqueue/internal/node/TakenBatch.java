@@ -3,6 +3,8 @@ package io.raftqueue.internal.node;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Message;
 import io.raftqueue.TakenMessages;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.node.fetch.FetchedMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -18,6 +18,8 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.node.fetch.Asking;
+import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.net.URL;

@@ -69,7 +69,7 @@ public final class LoneNode implements AutoCloseable {
                         .open();
     }
 
-    static NodeOptions options(int maxMessageBytes, NodeListener... listeners) {
+    public static NodeOptions options(int maxMessageBytes, NodeListener... listeners) {
         return new NodeOptions(
                 "node01",
                 Path.of("unused"),

@@ -53,7 +53,7 @@ public class LoneReplica implements Replica {
 
     private final NodeOptions options;
     private final ExecutorService engine;
-    final QueueState state = new QueueState();
+    public final QueueState state = new QueueState();
     private final UUID incarnation = UUID.randomUUID();
     private final Map<List<Long>, MessageBody> bodies = new ConcurrentHashMap<>();
     private final Map<String, QueueFigures> figures = new ConcurrentHashMap<>();
@@ -103,7 +103,7 @@ public class LoneReplica implements Replica {
 
     volatile Thread thread;
 
-    LoneReplica(NodeOptions options) {
+    public LoneReplica(NodeOptions options) {
         this.options = options;
         this.engine = Executors.newSingleThreadExecutor(task -> {
             thread = new Thread(task, "engine");
@@ -232,7 +232,7 @@ public class LoneReplica implements Replica {
         });
     }
 
-    Result apply(Command command) {
+    protected Result apply(Command command) {
         index++;
         if (command.plain() instanceof Command.Take) {
             takes.incrementAndGet();

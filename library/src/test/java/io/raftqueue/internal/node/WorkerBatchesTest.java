@@ -10,6 +10,7 @@ import io.raftqueue.HandlerFailure;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.time.Duration;
 import java.util.Collections;

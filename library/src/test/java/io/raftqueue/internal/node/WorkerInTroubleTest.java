@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.time.Duration;
 import java.util.Collections;

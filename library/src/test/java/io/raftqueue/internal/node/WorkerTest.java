@@ -13,6 +13,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.LoneNode.Way;
+import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.io.IOException;

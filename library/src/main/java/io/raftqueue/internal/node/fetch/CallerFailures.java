@@ -1,0 +1,54 @@
+package io.raftqueue.internal.node.fetch;
+
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.text.TimeText;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Says why callers of one queue got no message: whether one may have been removed, and what was in the way. */
+final class CallerFailures {
+    private final String queue;
+    private final LocalConsumers consumers;
+
+    CallerFailures(String queue, LocalConsumers consumers) {
+        this.queue = queue;
+        this.consumers = consumers;
+    }
+
+    /** A take is under way for the caller, and the replica ends. */
+    OutcomeUnknownException unknown(Supplier<RuntimeException> end) {
+        return unknown(String.valueOf(end.get().getMessage()));
+    }
+
+    OutcomeUnknownException unknown(String why) {
+        return new OutcomeUnknownException("a message was being taken from queue " + queue
+                + ", and whether it was removed is not known: " + why + ": " + consumers.backend.situationNow());
+    }
+
+    /**
+     * No take was begun for the caller in its time.
+     *
+     * @param returning whether messages are on their way back to the queue
+     * @param noMemory whether only memory was missing
+     */
+    RuntimeException notBegun(Caller<?> caller, boolean returning, boolean noMemory) {
+
+        String state = consumers.backend.situationNow();
+        Throwable refusal = consumers.returns.refusal(queue);
+        if (returning && refusal instanceof StorageFullException) {
+            return new StorageFullException(
+                    "not applied: the messages of queue " + queue + " are on their way back to it from callers who gave"
+                            + " up, and cannot be stored: " + refusal.getMessage() + ": " + state,
+                    refusal);
+        }
+        return noMemory && consumers.backend.hasLeader()
+                ? new OverloadedException(
+                        "not applied: nothing more is taken from queue " + queue + " while " + consumers.memory.used()
+                                + " bytes of messages wait for the handlers of this node's callers: " + state)
+                : new NoLeaderException("not applied: no take from queue " + queue + " could be begun within "
+                        + TimeText.of(TimeUnit.NANOSECONDS.toMillis(caller.timeoutNanos)) + ": " + state);
+    }
+}

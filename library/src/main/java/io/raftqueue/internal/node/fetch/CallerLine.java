@@ -1,0 +1,91 @@
+package io.raftqueue.internal.node.fetch;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Callers in the order in which they came. The first ones are covered: fetches are in flight for as many callers. When
+ * one of them leaves, the next one can be covered. Each step takes the same time, however many callers wait. Not
+ * thread-safe.
+ */
+final class CallerLine {
+    @Nullable
+    Caller<?> first;
+
+    private @Nullable Caller<?> last;
+
+    /** The first caller for whom no fetch is in flight. */
+    @Nullable
+    Caller<?> firstUncovered;
+
+    int size;
+    int covered;
+
+    /** The number of the newest caller. */
+    long lastNumber;
+
+    boolean isCovered(Caller<?> caller) {
+        return caller.inLine && (firstUncovered == null || caller.number < firstUncovered.number);
+    }
+
+    void add(Caller<?> caller) {
+        caller.number = ++lastNumber;
+        caller.inLine = true;
+        caller.before = last;
+        if (last == null) {
+            first = caller;
+        } else {
+            last.after = caller;
+        }
+        last = caller;
+        firstUncovered = firstUncovered == null ? caller : firstUncovered;
+        size++;
+    }
+
+    /** Removes a caller; false if it was not in line. */
+    boolean remove(Caller<?> caller) {
+        if (!caller.inLine) {
+            return false;
+        }
+        covered -= isCovered(caller) ? 1 : 0;
+        firstUncovered = firstUncovered == caller ? caller.after : firstUncovered;
+        Caller<?> before = caller.before;
+        Caller<?> after = caller.after;
+        if (before == null) {
+            first = after;
+        } else {
+            before.after = after;
+        }
+        if (after == null) {
+            last = before;
+        } else {
+            after.before = before;
+        }
+        caller.before = null;
+        caller.after = null;
+        caller.inLine = false;
+        size--;
+        return true;
+    }
+
+    /** Covers one more caller and returns it, or null if all are covered. */
+    @Nullable
+    Caller<?> coverNext() {
+        Caller<?> caller = firstUncovered;
+        if (caller != null) {
+            firstUncovered = caller.after;
+            covered++;
+        }
+        return caller;
+    }
+
+    /** Uncovers the last covered caller and returns it, or null if there is none. */
+    @Nullable
+    Caller<?> uncoverLast() {
+        Caller<?> caller = firstUncovered == null ? last : firstUncovered.before;
+        if (caller != null) {
+            firstUncovered = caller;
+            covered--;
+        }
+        return caller;
+    }
+}

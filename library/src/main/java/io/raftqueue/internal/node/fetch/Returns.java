@@ -1,0 +1,225 @@
+package io.raftqueue.internal.node.fetch;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.text.Causes;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Puts messages that were taken or leased, but reached no caller, back to their old places. It tries again until that
+ * is done or the node closes, but not when it may have been done: another caller may have received the message since.
+ */
+final class Returns {
+    private static final Logger LOG = LoggerFactory.getLogger(Returns.class);
+    private static final long PAUSE_MILLIS = 100;
+
+    /** The replica tries for as long as it runs. */
+    private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
+
+    private final QueueBackend backend;
+    private final ScheduledExecutorService timer;
+    private final Lifecycle lifecycle;
+
+    /** For each return of taken messages: whom to tell of its end, and how many messages it has. */
+    private final Map<Consumer<Boolean>, Integer> pending = new ConcurrentHashMap<>();
+
+    /** By queue: why its messages cannot be put back yet. */
+    private final Map<String, Throwable> refusals = new ConcurrentHashMap<>();
+
+    Returns(QueueBackend backend, ScheduledExecutorService timer, Lifecycle lifecycle) {
+        this.backend = backend;
+        this.timer = timer;
+        this.lifecycle = lifecycle;
+    }
+
+    /**
+     * Puts back messages of one take, before anything that is submitted later.
+     *
+     * @param done called with true when they are back, with false when that will never be known or the node closes
+     *     before
+     * @return run this outside the caller's locks
+     */
+    Runnable putBack(List<FetchedMessage> messages, Consumer<Boolean> done) {
+        if (messages.get(0).lease() != null) {
+            return submit(messages, done); // if the node closes, their leases end anyway
+        }
+        Consumer<Boolean> once = new Consumer<>() {
+            @Override
+            public void accept(Boolean back) {
+                if (pending.remove(this) != null) {
+                    done.accept(back);
+                }
+            }
+        };
+        pending.put(once, messages.size());
+        return submit(messages, once);
+    }
+
+    private Runnable submit(List<FetchedMessage> messages, Consumer<Boolean> done) {
+        Command command = command(messages);
+        if (command == null) {
+            return () -> done.accept(true);
+        }
+        var known = new AtomicBoolean();
+        CompletableFuture<Result> result = Calls.begin(() ->
+                backend.submit(command, System.nanoTime() + NO_DEADLINE_NANOS, (@Nullable Result late) -> {
+                    if (known.compareAndSet(false, true)) {
+                        answered(messages, done, late);
+                    }
+                }));
+        return () -> Calls.whenDone(result, (answer, failure) -> {
+            if ((failure != null && Causes.unwrapped(failure) instanceof OutcomeUnknownException)
+                    || !known.compareAndSet(false, true)) {
+                return; // the late callback gets the outcome, or has it already
+            }
+            if (failure == null) {
+                answered(messages, done, answer);
+            } else {
+                failed(messages, done, Causes.unwrapped(failure));
+            }
+        });
+    }
+
+    private void answered(List<FetchedMessage> messages, Consumer<Boolean> done, @Nullable Result answer) {
+        if (answer instanceof Result.Refused) {
+            retry(messages, done); // they are sent as new messages, which need room
+            return;
+        }
+        refusals.remove(messages.get(0).queue());
+        if (answer instanceof Result.PutBack back && back.count() < messages.size()) {
+            LOG.info(
+                    "{} of {} messages that were given back to queue {} are not in it: it was purged or deleted since"
+                            + " they were taken, or their bodies could not be read",
+                    messages.size() - back.count(),
+                    messages.size(),
+                    messages.get(0).queue());
+        }
+        if (answer == null && messages.get(0).lease() == null) {
+            LOG.warn(
+                    "{} messages that were taken from queue {} reached no caller; whether they are back in it is not"
+                            + " known: the answer is lost",
+                    messages.size(),
+                    messages.get(0).queue());
+        }
+        done.accept(answer != null);
+    }
+
+    private @Nullable Command command(List<FetchedMessage> messages) {
+        if (messages.get(0).lease() != null) {
+            return release(messages);
+        }
+        List<FetchedMessage> readable =
+                messages.stream().filter(message -> message.body() != null).toList();
+        if (readable.size() < messages.size()) {
+            LOG.warn(
+                    "{} messages that were taken from queue {} reached no caller and cannot be put back: their bodies"
+                            + " cannot be read any more",
+                    messages.size() - readable.size(),
+                    messages.get(0).queue());
+        }
+        if (readable.isEmpty()) {
+            return null;
+        }
+        String queue = readable.get(0).queue();
+        long queueUid = readable.get(0).queueUid();
+        Command putBack = new Command.PutBack(
+                queue,
+                queueUid,
+                readable.stream()
+                        .map(message -> new Command.Returned(message.id(), body(message)))
+                        .toList());
+        if (backend.formatLevel() >= putBack.level()) {
+            return putBack;
+        }
+        QueueFigures figures = backend.figures(queue);
+        return figures == null || figures.uid() != queueUid
+                ? null // deleted since
+                : new Command.SendAll(
+                        queue, readable.stream().map(Returns::body).toList());
+    }
+
+    private static Command release(List<FetchedMessage> messages) {
+        return new DeliveryCommand.Nack(
+                messages.get(0).queue(),
+                messages.get(0).queueUid(),
+                messages.stream()
+                        .map(message -> new DeliveryCommand.Delivery(
+                                message.id(),
+                                Objects.requireNonNull(message.lease()).entry()))
+                        .toList(),
+                DeliveryCommand.Ending.RELEASE,
+                -1,
+                null);
+    }
+
+    private static MessageBody body(FetchedMessage message) {
+        return Objects.requireNonNull(message.body());
+    }
+
+    private void failed(List<FetchedMessage> messages, Consumer<Boolean> done, Throwable failure) {
+        if (failure instanceof MessageTooLargeException && messages.size() > 1) {
+            int half = messages.size() / 2;
+            var left = new AtomicInteger(2);
+            var allBack = new AtomicBoolean(true);
+            Consumer<Boolean> one = back -> {
+                allBack.compareAndSet(true, back);
+                if (left.decrementAndGet() == 0) {
+                    done.accept(allBack.get());
+                }
+            };
+            submit(messages.subList(0, half), one).run();
+            submit(messages.subList(half, messages.size()), one).run();
+        } else if (!(failure instanceof ClosedException || failure instanceof NodeFailedException)) {
+            refusals.put(messages.get(0).queue(), failure);
+            retry(messages, done);
+        } else if (lifecycle.isClosed()) { // else close() reports it
+            done.accept(false);
+        }
+    }
+
+    private void retry(List<FetchedMessage> messages, Consumer<Boolean> done) {
+        var unused = timer.schedule(() -> submit(messages, done).run(), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Why messages of this queue could not be put back when that was last tried; null if they could. */
+    @Nullable
+    Throwable refusal(String queue) {
+        return refusals.get(queue);
+    }
+
+    /** The node closes: reports the messages that could not be put back, also to those who wait for that. */
+    void close() {
+
+        int left = pending.values().stream().mapToInt(messages -> messages).sum();
+        List.copyOf(pending.keySet()).forEach(done -> done.accept(false));
+        if (left > 0) {
+            LOG.warn(
+                    "{} messages that were taken reached no caller, and the cluster did not take them back before node {}"
+                            + " ended: they are lost",
+                    left,
+                    backend.id());
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package io.raftqueue.internal.node.worker;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.HandlerFailure;
+import io.raftqueue.QueueSettings;
+import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.TimeText;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tells of the failures of one worker's handlers: in the log, with some stack traces a minute, and to the program. */
+final class HandlerFailures {
+    private static final Logger LOG = LoggerFactory.getLogger(HandlerFailures.class);
+    private static final int TRACES_A_MINUTE = 10;
+    private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final WorkSource<?> queue;
+    private final @Nullable Consumer<HandlerFailure> listener;
+
+    @GuardedBy("this")
+    private int traces;
+
+    @GuardedBy("this")
+    private long minuteBegan;
+
+    @GuardedBy("this")
+    private long leftOut;
+
+    HandlerFailures(WorkSource<?> queue, @Nullable Consumer<HandlerFailure> listener) {
+        this.queue = queue;
+
+        this.listener = listener;
+    }
+
+    /** @param handled the messages of the handler: those that it settled have not failed, unless it settled all */
+    void tell(List<? extends LeasedDelivery<?>> handled, Throwable cause) {
+        QueueSettings settings = queue.settings();
+        List<? extends LeasedDelivery<?>> open =
+                handled.stream().filter(each -> !each.isSettled()).toList();
+        List<? extends LeasedDelivery<?>> failed = open.isEmpty() ? handled.subList(0, 1) : open;
+        String others = failed.size() == 1 ? "" : " (and " + (failed.size() - 1) + " more of its batch)";
+        for (LeasedDelivery<?> delivery : failed) {
+            boolean dead = !delivery.isSettled() && delivery.isLast(settings);
+            try {
+                if (delivery == failed.get(0)) {
+                    log(delivery + others + " failed: " + next(delivery, settings, dead), dead, cause);
+                }
+                if (listener != null) {
+                    listener.accept(new HandlerFailure(queue.name(), delivery, cause, dead));
+                }
+            } catch (RuntimeException | Error e) { // users' exceptions and listeners may fail in any way
+                LOG.warn("a failure of {} could not be reported: {}", delivery, Causes.textOf(e, e::toString));
+            }
+        }
+    }
+
+    /** One line for each dead letter; the others only with a stack trace. */
+    private void log(String line, boolean dead, Throwable cause) {
+        long others = 0;
+        boolean traced;
+        synchronized (this) {
+            long now = System.nanoTime();
+            if (traces == 0 || now - minuteBegan >= MINUTE_NANOS) {
+                minuteBegan = now;
+                traces = 0;
+            }
+            traced = traces < TRACES_A_MINUTE;
+            if (traced) {
+                traces++;
+                others = leftOut;
+                leftOut = 0;
+            } else if (!dead) {
+                leftOut++;
+            }
+        }
+        if (traced) {
+            LOG.warn(others == 0 ? line : line + " (" + others + " failures were left out before this one)", cause);
+        } else if (dead) {
+            LOG.warn("{}: {}", line, cause.toString());
+        }
+    }
+
+    private static String next(LeasedDelivery<?> delivery, QueueSettings settings, boolean dead) {
+        if (delivery.isSettled()) {
+            return "its handler had settled it";
+        }
+        return dead
+                ? "it was the last of " + settings.maxDeliveries() + ", and the message is a dead letter now"
+                : "the message is delivered again "
+                        + (settings.retryDelay().isZero()
+                                ? "at once"
+                                : "after " + TimeText.of(delay(settings, delivery.deliveryCount())));
+    }
+
+    /** The queue may make it up to a quarter shorter. */
+    private static Duration delay(QueueSettings settings, int deliveryCount) {
+        long longest = settings.maxRetryDelay().toMillis();
+        long delay = settings.retryDelay().toMillis();
+        for (int i = 1; i < deliveryCount && delay < longest; i++) {
+            delay *= 2;
+        }
+        return Duration.ofMillis(Math.min(longest, delay));
+    }
+}

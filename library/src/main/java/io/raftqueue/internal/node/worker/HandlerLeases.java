@@ -1,0 +1,92 @@
+package io.raftqueue.internal.node.worker;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.text.TimeText;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Extends the leases of one worker's messages while they are handled or wait for a thread.
+ *
+ * @param <T> the payload type
+ */
+final class HandlerLeases<T> {
+    private static final long SHORTEST_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long LONGEST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final HandlingWorker<T> worker;
+
+    @GuardedBy("worker")
+    private final Collection<HandlerRun<T>> runs;
+
+    private final ScheduledExecutorService timer;
+
+    /** Whether a check is scheduled. */
+    @GuardedBy("worker")
+    private boolean scheduled;
+
+    /** @param runs those of the worker */
+    HandlerLeases(HandlingWorker<T> worker, Collection<HandlerRun<T>> runs, ScheduledExecutorService timer) {
+
+        this.worker = worker;
+        this.runs = runs;
+
+        this.timer = timer;
+    }
+
+    /**
+     * Checks the leases four times in the shortest of them, and at least once a second. All
+     * workers check at the same moments, so that their extensions share log entries.
+     */
+    void scheduleCheck() {
+        synchronized (worker) {
+            if (scheduled) {
+                return;
+            }
+            OptionalLong shortest = runs.stream()
+                    .filter(run -> !run.givenUp)
+                    .flatMap(run -> run.messages.stream())
+                    .mapToLong(message -> message.leaseNanos())
+                    .min();
+            if (shortest.isPresent()) {
+                long between = Math.max(SHORTEST_CHECK_NANOS, Math.min(LONGEST_CHECK_NANOS, shortest.getAsLong() / 4));
+                long wait = between - Math.floorMod(System.nanoTime(), between);
+                var unused = timer.schedule(this::check, wait, TimeUnit.NANOSECONDS);
+                scheduled = true; // not before: without memory for it, the next message tries again
+            }
+        }
+    }
+
+    /**
+     * Extends, by one command, all leases of which a third is over. Gives back the messages that have waited too long
+     * for a thread: an executor may drop what it has no thread for.
+     */
+    private void check() {
+        List<LeasedDelivery<T>> late = new ArrayList<>();
+        List<HandlerRun<T>> forgotten = new ArrayList<>();
+        synchronized (worker) {
+            scheduled = false;
+            scheduleCheck();
+            long now = System.nanoTime();
+            for (HandlerRun<T> run : runs) {
+                if (run.waits() && !run.hasTime(now)) {
+                    forgotten.add(run);
+                } else if (run.needsLeases(now)) {
+                    run.messages.stream().filter(HandlerLeases::isLate).forEach(late::add);
+                }
+            }
+        }
+        if (!late.isEmpty()) {
+            worker.queue.extend(late, late.get(0).leaseNanos());
+        }
+        forgotten.forEach(run -> worker.refused(run, "one got none within " + TimeText.of(worker.options.maxRun())));
+    }
+
+    private static boolean isLate(LeasedDelivery<?> message) {
+        return !message.hasEnded() && message.leaseRemaining().toNanos() < message.leaseNanos() / 3 * 2;
+    }
+}

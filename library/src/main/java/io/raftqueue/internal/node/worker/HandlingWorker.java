@@ -1,0 +1,340 @@
+package io.raftqueue.internal.node.worker;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.Settlement;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.text.Causes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Leases messages for free handlers, and settles each message when its handler ends. Each call of the handler is a
+ * {@link HandlerRun}, from the arrival of its messages until their settlement is known. The next messages are leased while the
+ * last ones are settled, so that a handler does not wait for two commits each time. So a worker has at most twice as many
+ * messages as it may handle at a time.
+ *
+ * @param <T> the payload type
+ */
+final class HandlingWorker<T> implements Worker {
+    private static final Logger LOG = LoggerFactory.getLogger(HandlingWorker.class);
+
+    final WorkSource<T> queue;
+    final WorkerOptions options;
+    private final Work<T> work;
+    private final HandlerThreads threads;
+    private final Workers workers;
+    private final Intake<T> intake;
+    private final Settling<T> settling;
+    private final HandlerLeases<T> leases;
+    private final HandlerFailures failures;
+
+    @GuardedBy("this")
+    private final Draining<T> draining;
+
+    private final LimitedWarnings refusals = new LimitedWarnings(1, LOG::warn);
+
+    @GuardedBy("this")
+    private final Set<HandlerRun<T>> runs = new LinkedHashSet<>();
+
+    /** Done when it was closed and its handlers have ended, or when the node has failed. */
+    private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+
+    /** How many runs were handled and are being settled. */
+    @GuardedBy("this")
+    private int handled;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    HandlingWorker(WorkSource<T> queue, Workers workers, WorkerOptions options, Work<T> work) {
+        this.queue = queue;
+        this.options = options;
+        this.work = work;
+        this.threads =
+                new HandlerThreads(workers.nodeId + "-" + queue.name(), options.concurrency(), options.executor());
+        this.workers = workers;
+        // A user's executor may run the handler on the calling thread.
+        Executor answers = options.executor() == null ? workers.readers : workers.callbacks;
+        this.intake = new Intake<>(this, queue, workers.timer, answers, threads, work);
+        this.settling = new Settling<>(this, workers.timer);
+        this.leases = new HandlerLeases<>(this, runs, workers.timer);
+        this.failures = new HandlerFailures(queue, options.onFailure());
+        this.draining = new Draining<>(this, runs, options.drain());
+    }
+
+    /** Asks for messages if handlers are free. */
+    void ask() {
+        intake.ask();
+    }
+
+    /** How many more handlers may begin, if {@code most} run at a time. */
+    synchronized int free(int most) {
+        return Math.min(most - running(), 2 * most - runs.size());
+    }
+
+    synchronized void arrived(List<HandlerRun<T>> come) {
+        runs.addAll(come);
+        leases.scheduleCheck();
+    }
+
+    void nodeFailed(NodeFailedException failure) {
+        ended.completeExceptionally(failure);
+    }
+
+    /** Runs the handler on this thread, and settles its messages. */
+    void run(HandlerRun<T> run) {
+        if (!begin(run)) {
+            return;
+        }
+        if (run.asks == Thread.currentThread()) { // the user's executor runs it here: others must not wait for it
+            intake.passOnElsewhere();
+        }
+        Settlement outcome = handle(run);
+        boolean interrupted = end(run);
+        settling.settle(run, outcome, interrupted);
+        intake.free();
+    }
+
+    /** False if the worker was closed or paused, and has released it, or if another one may have its messages by now. */
+    private boolean begin(HandlerRun<T> run) {
+        synchronized (this) {
+            if (run.over) {
+                return false;
+            }
+            if (run.begin()) {
+                workers.handlers.put(Thread.currentThread(), this);
+                return true;
+            }
+        }
+        over(run);
+        return false;
+    }
+
+    private Settlement handle(HandlerRun<T> run) {
+        boolean before = Thread.currentThread().isInterrupted();
+        try {
+            work.handler().handle(queue.together(run.messages));
+            boolean interrupted = Thread.currentThread().isInterrupted() && !before;
+            if (interrupted && run.messages.stream().anyMatch(each -> !each.isSettled())) {
+                // Textbooks set the flag again, and return.
+                throw new InterruptedException("the handler was interrupted");
+            }
+            return Settlement.ack();
+        } catch (Throwable e) { // other languages throw what is neither an Exception nor an Error
+            if (!isGivenUp(run)) { // else close() has told of it
+                failures.tell(run.messages, e);
+            }
+            return Settlement.nack(Causes.textOf(e, e::toString));
+        }
+    }
+
+    /** The handler has ended; true when {@link #close()} no longer waited for it. */
+    private synchronized boolean end(HandlerRun<T> run) {
+        run.thread = null;
+        workers.handlers.remove(Thread.currentThread());
+        run.handled = true;
+        handled++;
+        if (run.givenUp) {
+            boolean interrupted = Thread.interrupted(); // an executor must not see the interrupt
+            LOG.debug("{} ended, interrupted: {}", run, interrupted);
+        } else if (run.asks == Thread.currentThread()) {
+            // The user's executor ran it on a thread of this library, which passes on other messages next.
+            boolean unused = Thread.interrupted();
+        }
+        return run.givenUp;
+    }
+
+    /** There is no thread for it now: releases the message, because another worker may have one. */
+    void refused(HandlerRun<T> run, Object why) {
+        synchronized (this) {
+            if (!run.waits()) {
+                return; // the worker was closed, and has released it; or it has just begun
+            }
+            release(run);
+        }
+        refusals.add(
+                "no thread for a worker of queue " + queue.name()
+                        + ": its messages wait, and it tries again; give it an"
+                        + " executor with " + concurrency() + " free threads or more, or subscribe with fewer: "
+                        + why,
+                System.nanoTime());
+        intake.waitAMoment();
+        settling.settle(run, run.messages, Settlement.release());
+    }
+
+    /** No handler will get it. */
+    @GuardedBy("this")
+    private void release(HandlerRun<T> run) {
+        run.over = true;
+        intake.forget(run);
+    }
+
+    /** So many messages of it are settled, or never will be. */
+    void settled(HandlerRun<T> run, int messages) {
+        boolean all;
+        synchronized (this) {
+            run.settled += messages;
+            all = run.settled == run.messages.size();
+        }
+        if (all) {
+            over(run);
+        }
+    }
+
+    /** Nothing more is to be done for it: its place is free. */
+    void over(HandlerRun<T> run) {
+        synchronized (this) {
+            run.over = true;
+            if (runs.remove(run) && run.handled) {
+                handled--;
+            }
+            notifyAll();
+        }
+        forget();
+        intake.free();
+    }
+
+    /** No more messages will come. */
+    synchronized void noMore() {
+        closed = true;
+    }
+
+    synchronized boolean isClosed() {
+        return closed;
+    }
+
+    synchronized boolean isGivenUp(HandlerRun<T> run) {
+        return run.givenUp;
+    }
+
+    @Override
+    public synchronized int running() {
+        return runs.size() - handled;
+    }
+
+    @Override
+    public void pause() {
+        intake.pause(true);
+    }
+
+    @Override
+    public void resume() {
+        intake.pause(false);
+    }
+
+    @Override
+    public boolean isPaused() {
+        return intake.isPaused();
+    }
+
+    @Override
+    public void resize(int most) {
+        intake.resize(most);
+    }
+
+    @Override
+    public int concurrency() {
+        return intake.concurrency();
+    }
+
+    /**
+     * Leases nothing more, and releases messages that no handler has begun. The time for the others to finish begins
+     * with the first call.
+     */
+    void stop() {
+        synchronized (this) {
+            draining.begin();
+            closed = true;
+        }
+        intake.recall();
+    }
+
+    void releaseUnbegun() {
+        List<HandlerRun<T>> all;
+        synchronized (this) {
+            all = List.copyOf(runs);
+        }
+        releaseUnbegun(all);
+    }
+
+    /** @param which some of {@link #runs} */
+    void releaseUnbegun(Collection<HandlerRun<T>> which) {
+        List<HandlerRun<T>> unbegun = new ArrayList<>();
+        synchronized (this) {
+            for (HandlerRun<T> run : which) {
+                if (run.waits()) {
+                    release(run);
+                    unbegun.add(run);
+                }
+            }
+        }
+        unbegun.forEach(run -> settling.settle(run, run.messages, Settlement.release()));
+    }
+
+    @Override
+    public void close() {
+        stop();
+        HandlingWorker<?> own = workers.handlers.get(Thread.currentThread());
+        if (own != null) {
+            own.closesInHandler();
+        }
+        drain(own != null);
+        threads.close();
+        forget();
+    }
+
+    private synchronized void closesInHandler() {
+        draining.closesInHandler();
+    }
+
+    private synchronized void drain(boolean inHandler) {
+        draining.await(intake::isQuiet, inHandler);
+    }
+
+    /** Tells the node to forget this worker, once it is stopped and its last handler has ended. */
+    private void forget() {
+        boolean isOver;
+        boolean isEmpty;
+        synchronized (this) {
+            isOver = draining.isOver();
+            isEmpty = draining.hasBegun() && runs.isEmpty();
+        }
+        if (isOver) {
+            ended.complete(null);
+        }
+        if (isEmpty) {
+            workers.remove(this);
+        }
+    }
+
+    @Override
+    public void join() throws InterruptedException {
+        var stop = new Thread(workers.closeNode, "raftqueue-" + workers.nodeId + "-shutdown");
+        try {
+            Runtime.getRuntime().addShutdownHook(stop);
+        } catch (IllegalStateException e) { // the JVM is being stopped
+            workers.closeNode.run();
+        }
+        try {
+            Calls.awaitInterruptibly(ended);
+        } finally {
+            try {
+                Runtime.getRuntime().removeShutdownHook(stop);
+            } catch (IllegalStateException e) {
+                LOG.debug("worker of queue {} ended because the JVM is being stopped", queue.name());
+            }
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package io.raftqueue.internal.node.worker;
+
+import io.raftqueue.BatchHandler;
+import io.raftqueue.Handler;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.text.TimeText;
+import java.time.Duration;
+import java.util.Objects;
+
+/**
+ * What a worker does with its messages.
+ *
+ * @param most how many messages the handler gets at once
+ * @param fillNanos how long it waits for them after the first
+ * @param <T> the payload type
+ */
+public record Work<T>(int most, long fillNanos, BatchHandler<T> handler) {
+    public static <T> Work<T> oneByOne(Handler<T> handler) {
+        return new Work<>(1, 0, deliveries -> handler.handle(deliveries.all().get(0)));
+    }
+
+    public static <T> Work<T> batches(int max, Duration fill, Duration maxRun, BatchHandler<T> handler) {
+        Objects.requireNonNull(handler, "handler");
+        if (max < 1 || max > DeliveryCommand.MOST) {
+            throw new IllegalArgumentException("max is " + max + ": it is 1 to " + DeliveryCommand.MOST);
+        }
+        if (fill.isNegative() || fill.compareTo(maxRun) >= 0) {
+            throw new IllegalArgumentException("fill is " + TimeText.of(fill)
+                    + ": it is not negative, and shorter than maxRun, " + TimeText.of(maxRun));
+        }
+        return new Work<>(max, Calls.nanos(fill), handler);
+    }
+}

@@ -1,0 +1,99 @@
+package io.raftqueue.internal.node.worker;
+
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The workers of one node or client, and the threads that they share. Thread-safe. */
+public final class Workers {
+    final String nodeId;
+    final ScheduledExecutorService timer;
+    final Executor readers;
+    final Executor callbacks;
+    final Runnable closeNode;
+
+    /** The threads that run handlers, with their workers. */
+    final Map<Thread, HandlingWorker<?>> handlers = new ConcurrentHashMap<>();
+
+    private final Map<HandlingWorker<?>, Lifecycle> owners = new ConcurrentHashMap<>();
+
+    /**
+     * Creates an empty set of workers.
+     *
+     * @param readers threads that never run user code
+     * @param callbacks threads that may run user code
+     * @param closeNode runs when the JVM shuts down during {@link Worker#join}
+     */
+    public Workers(
+            String nodeId, ScheduledExecutorService timer, Executor readers, Executor callbacks, Runnable closeNode) {
+        this.nodeId = nodeId;
+        this.timer = timer;
+        this.readers = readers;
+        this.callbacks = callbacks;
+        this.closeNode = closeNode;
+    }
+
+    /**
+     * Starts a worker.
+     *
+     * @param owner identifies it for {@link #close(Lifecycle)}
+     * @param closing gives the exception to throw if its owner or node is closing, or null
+     */
+    public <T> Worker start(
+            WorkSource<T> source,
+            WorkerOptions options,
+            Work<T> work,
+            Lifecycle owner,
+            Supplier<@Nullable Supplier<RuntimeException>> closing) {
+        var worker = new HandlingWorker<>(source, this, options, work);
+        owners.put(worker, owner);
+        // Check only now, because closing sets its flag first and then looks for workers.
+        Supplier<RuntimeException> refusal = closing.get();
+        if (refusal != null) {
+            worker.close();
+            throw refusal.get();
+        }
+        worker.ask();
+        return worker;
+    }
+
+    /** The worker is closed, and its last handler has ended. */
+    void remove(HandlingWorker<?> worker) {
+        owners.remove(worker);
+    }
+
+    /** Whether this thread runs a handler. Closing waits for handlers, so they must not wait for it. */
+    public boolean isHandlerThread() {
+        return handlers.containsKey(Thread.currentThread());
+    }
+
+    /** Closes the workers of one owner. They drain at the same time. */
+    public void close(Lifecycle owner) {
+        closeIf(owner::equals);
+    }
+
+    /** Closes all workers. They drain at the same time. */
+    public void closeAll() {
+        closeIf(owner -> true);
+    }
+
+    private void closeIf(Predicate<Lifecycle> which) {
+        List<HandlingWorker<?>> closing = new ArrayList<>();
+        owners.forEach((worker, owner) -> {
+            if (which.test(owner)) {
+                worker.stop();
+                closing.add(worker);
+            }
+        });
+        closing.forEach(HandlingWorker::close);
+    }
+}

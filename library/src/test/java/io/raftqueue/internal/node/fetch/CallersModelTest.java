@@ -1,0 +1,46 @@
+package io.raftqueue.internal.node.fetch;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Everything that can happen to callers, in one thread and in any order. A failure names its seed:
+ * {@code -Dcallers.seed=7 -Dcallers.seeds=1} plays it alone.
+ */
+class CallersModelTest {
+    private static final int FIRST = Integer.getInteger("callers.seed", 1);
+    private static final int SEEDS = Integer.getInteger("callers.seeds", 300);
+
+    private final Logger returns = (Logger) LoggerFactory.getLogger(Returns.class);
+
+    /** Many messages are lost with their answers, as they should be. */
+    @BeforeEach
+    void silence() {
+        returns.setLevel(Level.OFF);
+    }
+
+    @AfterEach
+    void speak() {
+        returns.setLevel(null);
+    }
+
+    @Test
+    void everyCallerEndsAndEveryMessageGoesToOne() {
+        for (int seed = FIRST; seed < FIRST + SEEDS; seed++) {
+            try {
+                new CallersStory(seed, false).play();
+            } catch (RuntimeException | AssertionError e) {
+                var again = new CallersStory(seed, true);
+                assertThatThrownBy(again::play).isNotNull();
+                fail("seed " + seed + ": " + e.getMessage() + "\n" + String.join("\n", again.told), e);
+            }
+        }
+    }
+}

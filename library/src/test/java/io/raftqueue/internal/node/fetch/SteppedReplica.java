@@ -1,0 +1,234 @@
+package io.raftqueue.internal.node.fetch;
+
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.node.LoneReplica;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica without threads: a command leaves this node, is applied here, and is answered, each when the test says so.
+ * What it may do to a caller is what a session does: see {@link io.raftqueue.internal.replica.runtime.Replica#submit}.
+ */
+final class SteppedReplica extends LoneReplica {
+    /** A command of this node, or of another one, which nobody here waits for. */
+    static final class Call {
+        Command command;
+        final CompletableFuture<Result> answer = new CompletableFuture<>();
+        final Consumer<@Nullable Result> late;
+        final long deadline;
+
+        @Nullable
+        Result result;
+
+        Call(Command command, long deadline, Consumer<@Nullable Result> late) {
+            this.command = command;
+            this.deadline = deadline;
+            this.late = late;
+        }
+
+        @Override
+        public String toString() {
+            return command.getClass().getSimpleName() + " " + result;
+        }
+
+        void fail(RuntimeException why) {
+            if (!answer.completeExceptionally(why)) {
+                late.accept(null);
+            }
+        }
+    }
+
+    private record Read(CompletableFuture<Void> answer, long deadline, long committed) {}
+
+    private final LongSupplier clock;
+    private final Queue<Call> waiting = new ArrayDeque<>();
+    private final Queue<Call> log = new ArrayDeque<>();
+    private final List<Call> applied = new ArrayList<>();
+    private final List<Read> reads = new ArrayList<>();
+
+    /** The ready messages after each entry that was applied here. */
+    final List<Set<Long>> history = new ArrayList<>(List.of(Set.of()));
+
+    /** Messages that were purged, or taken by other members or by commands whose answers were lost. */
+    final Set<Long> gone = new HashSet<>();
+
+    boolean led = true;
+
+    /** It was removed from its cluster: what is new fails at once. */
+    boolean refuses;
+
+    /** No message can be stored, or put back. */
+    boolean full;
+
+    SteppedReplica(LongSupplier clock) {
+        super(LoneNode.options(100));
+        this.clock = clock;
+    }
+
+    @Override
+    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
+        var call = new Call(command, deadlineNanos, late);
+        if (refuses) {
+            call.fail(new NoLeaderException("refused"));
+        } else if (full && command.bodies() > 0) {
+            call.fail(new StorageFullException("no room"));
+        } else {
+            waiting.add(call);
+        }
+        return call.answer;
+    }
+
+    @Override
+    public CompletableFuture<Void> readBarrier(long deadlineNanos) {
+        var read = new Read(new CompletableFuture<>(), deadlineNanos, committed());
+        reads.add(read);
+        return read.answer;
+    }
+
+    /** Another member's command is committed. */
+    void elsewhere(Command command) {
+        var call = new Call(command, clock.getAsLong() + Long.MAX_VALUE / 2, ignored -> {}); // the clock may overflow
+        var unused = call.answer.thenAccept(result -> remember(result, gone));
+        log.add(call);
+    }
+
+    /** The number of the newest entry in the log. */
+    int committed() {
+        return history.size() - 1 + log.size();
+    }
+
+    /** How many commands of this node are under way though nobody needs them any more. */
+    int needless() {
+        return (int) Stream.concat(log.stream(), applied.stream())
+                .filter(call -> call.answer.isCancelled())
+                .count();
+    }
+
+    boolean canCommit() {
+        return led && !waiting.isEmpty();
+    }
+
+    void commit() {
+        Call next = waiting.remove();
+        if (next.answer.isDone()) {
+            next.late.accept(null); // it never began
+        } else {
+            log.add(next);
+        }
+    }
+
+    boolean canApply() {
+        return !log.isEmpty();
+    }
+
+    Call applyNext() {
+        Call next = log.remove();
+        Set<Long> before = messages(StoredState.READY, StoredState.LEASED);
+        if (next.command instanceof Command.PutBack back) {
+            back.messages().forEach(each -> before.add(each.message().sentAtMillis()));
+        }
+        next.result = apply(next.command);
+        if (!(next.command instanceof Command.Take)) {
+            before.removeAll(messages(StoredState.READY, StoredState.LEASED)); // left are those that a purge ended
+            gone.addAll(before);
+        }
+        history.add(messages(StoredState.READY));
+        applied.add(next);
+        return next;
+    }
+
+    /** The test numbers its messages, because their ids may change when they are put back. */
+    private long number(long queueUid, long id) {
+        return body(queueUid, id).sentAtMillis();
+    }
+
+    private Set<Long> messages(StoredState... states) {
+        var numbers = new HashSet<Long>();
+        for (StoredMessage message : state.messages("orders", Set.of(states), 0, 1_000)) {
+            numbers.add(number(message.bodyQueue(), message.body()));
+        }
+        return numbers;
+    }
+
+    int answers() {
+        return applied.size();
+    }
+
+    /** Large batches are answered on another thread than small ones, so not always in order. */
+    void answer(int which) {
+        Call next = applied.remove(which);
+        if (!next.answer.complete(next.result)) {
+            next.late.accept(next.result);
+        }
+    }
+
+    boolean canConfirm() {
+        return led && !reads.isEmpty() && reads.get(0).committed < history.size();
+    }
+
+    void confirm() {
+        reads.remove(0).answer.complete(null);
+    }
+
+    /** This member installs a snapshot that no longer has the answers to its commands. */
+    void lose() {
+        while (canApply()) {
+            applyNext();
+        }
+        List<Call> unanswered = List.copyOf(applied);
+        applied.clear();
+        for (Call each : unanswered) {
+            remember(each.result, gone);
+            each.answer.completeExceptionally(new OutcomeUnknownException("the answer is lost"));
+            each.late.accept(null);
+        }
+    }
+
+    private void remember(@Nullable Result result, Set<Long> numbers) {
+        FetchedMessage.Run run = FetchedMessage.Run.of(result, 0);
+        for (int i = 0; run != null && i < run.count(); i++) {
+            numbers.add(number(run.places().bodyQueue(), run.places().firstBody() + i));
+        }
+    }
+
+    /** Ends what was not answered in time. */
+    void tick() {
+        long now = clock.getAsLong();
+        List<Call> over = waiting.stream().filter(call -> isOver(call, now)).toList();
+        waiting.removeAll(over);
+        over.forEach(call -> call.fail(new NoLeaderException("no leader took it")));
+        List<Call> begun = new ArrayList<>(log);
+        begun.addAll(applied);
+        for (Call call : begun) {
+            if (isOver(call, now)) {
+                call.answer.completeExceptionally(new OutcomeUnknownException("no majority confirmed it"));
+            }
+        }
+        List<Read> late =
+                reads.stream().filter(read -> read.deadline - now <= 0).toList();
+        reads.removeAll(late);
+        late.forEach(read -> read.answer.completeExceptionally(new NoLeaderException("nobody answered this read")));
+    }
+
+    private static boolean isOver(Call call, long now) {
+        boolean takes = call.command instanceof Command.Take || call.command instanceof DeliveryCommand.Lease;
+        return takes && call.deadline - now <= 0; // returns have years
+    }
+}
