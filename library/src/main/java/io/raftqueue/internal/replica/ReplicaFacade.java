@@ -92,14 +92,14 @@ public final class ReplicaFacade {
         core.clocks.look(current, wallMillis, now);
     }
 
-    /** @param ended the exception when the node closes meanwhile */
+    /** Writes the newest snapshot with its messages. Throws what {@code ended} supplies if the node closes meanwhile. */
     public void backup(OutputStream to, Supplier<RaftQueueException> ended) throws IOException, InterruptedException {
         new BackupWriting(core, ended).write(to);
     }
 
     // The raft thread
 
-    /** @param news whether to publish it even if that is not due */
+    /** Publishes the status if that is due, or if there is {@code news}. */
     public void publishStatus(long now, boolean news) {
         if (status.post(now, news)) {
             core.heap.look(core.state());
