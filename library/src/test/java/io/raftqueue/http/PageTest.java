@@ -10,6 +10,7 @@ import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.simulation.FreePorts;
@@ -18,7 +19,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -105,6 +108,29 @@ class PageTest {
 
     private static void fail(RaftQueue<String> queue, String error) {
         Objects.requireNonNull(queue.leaseAsync(Duration.ofSeconds(10)).join()).reject(error);
+    }
+
+    /** Runs first, on the empty cluster. Its screenshot is the one in the README: copy it to server-launcher/docs. */
+    @Test
+    @Order(1)
+    void overviewShowsMembersAndQueues() {
+        Map<String, Integer> backlog = Map.of("emails", 1_240, "invoices", 37, "thumbnails", 310);
+        backlog.forEach((name, size) -> queue(name).sendAll(Collections.nCopies(size, "message")));
+        Page page = chromium.open(url, 1100, ColorScheme.LIGHT);
+        page.setViewportSize(1100, 560);
+        try (Worker emails =
+                        queue("emails").subscribe(1, delivery -> queue("emails").send(delivery.payload()));
+                Worker thumbnails = queue("thumbnails")
+                        .subscribe(1, delivery -> queue("thumbnails").send(delivery.payload()))) {
+            for (int refresh = 0; refresh < 4; refresh++) { // rates need a few samples
+                page.waitForResponse(response -> response.url().contains("overview"), () -> {});
+            }
+            assertThat(page.locator("table.queues tbody th"))
+                    .hasText(new String[] {"emails", "invoices", "thumbnails"});
+            assertThat(page.locator(".members")).containsText("node03");
+            page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui.png")));
+        }
+        backlog.keySet().forEach(name -> NODES.get(0).deleteQueue(name).join());
     }
 
     @Test
