@@ -1,5 +1,6 @@
 package io.raftqueue.jmx;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import java.util.HashMap;
@@ -34,13 +35,13 @@ public final class NodeBeans implements AutoCloseable {
     /** Whether the beans will be compared with the queues soon. */
     private final AtomicBoolean asked = new AtomicBoolean();
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private final Map<String, Shown> queues = new HashMap<>();
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private @Nullable ObjectName name;
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private boolean closed;
 
     /** A queue's bean, with the name that it has. */
@@ -108,6 +109,7 @@ public final class NodeBeans implements AutoCloseable {
         }
     }
 
+    @GuardedBy("this")
     private void show(String queue, String beanName) {
         var announcer = new Announcer(
                 queue, Announcer.info("queue.full", "A send was refused because the queue is at its limit"));

@@ -1,5 +1,6 @@
 package io.raftqueue.jmx;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
@@ -12,6 +13,7 @@ final class Rate {
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long APART_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    @GuardedBy("this")
     private final ArrayDeque<Sample> samples = new ArrayDeque<>();
 
     private record Sample(long nanos, long count) {}

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.internal.text.HostPort;
@@ -32,10 +33,15 @@ final class Demo implements AutoCloseable {
 
     private final PrintWriter out;
     private final NodeClient client = new NodeClient(TIMEOUT);
+
+    @GuardedBy("this")
     private final List<RunningNode> servers = new ArrayList<>();
+
     private final List<Settings> nodes = new ArrayList<>();
     private final Path directory;
     private boolean asExpected = true;
+
+    @GuardedBy("this")
     private boolean closed;
 
     Demo(PrintWriter out) throws IOException {
@@ -111,6 +117,10 @@ final class Demo implements AutoCloseable {
                         settings.leader() ? "  begins the cluster" : ""));
     }
 
+    private synchronized RunningNode firstServer() {
+        return servers.get(0);
+    }
+
     /** Joins the other nodes, as -paddr does. */
     private void join() throws IOException, InterruptedException {
         say("");
@@ -121,7 +131,7 @@ final class Demo implements AutoCloseable {
             Answer answer = client.post(http(0), "/join", body);
             check("HTTP 201", answer.status() == 201, answer);
         }
-        for (MemberStatus member : servers.get(0).node().status().members()) {
+        for (MemberStatus member : firstServer().node().status().members()) {
             say("    " + member.id() + " " + member.role().title());
         }
     }

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeStatus;
@@ -30,9 +31,17 @@ final class RoleLines implements NodeListener {
     private final RaftNode node;
     private final ScheduledExecutorService scheduler;
     private final BooleanSupplier joining;
+
+    @GuardedBy("this")
     private boolean scheduled;
+
+    @GuardedBy("this")
     private boolean removed;
+
+    @GuardedBy("this")
     private @Nullable ScheduledFuture<?> leaderless;
+
+    @GuardedBy("this")
     private String last = "";
 
     /** @param joining whether this node asks to join now: then an old removal is no reason to stop it */

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.jgroups;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.log.SegmentedLog;
@@ -33,9 +34,11 @@ final class RaftProtocol extends RAFT {
     volatile Executor callbacks = Runnable::run;
 
     /** Each change of role is told after the one before. */
+    @GuardedBy("this")
     private CompletableFuture<?> told = CompletableFuture.completedFuture(null);
 
     /** The consensus begins as a learner. */
+    @GuardedBy("this")
     private io.raftqueue.Role last = io.raftqueue.Role.LEARNER;
 
     private final AtomicBoolean started = new AtomicBoolean();

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.MemoryLimits;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,8 +18,13 @@ final class CompactedFiles {
 
     private final LogParts parts;
     private volatile List<CompactedFile> files = List.of();
+
+    @GuardedBy("recent")
     private final Map<Key, byte[]> recent = new LinkedHashMap<>(16, 0.75f, true);
+
+    @GuardedBy("recent")
     private long recentBytes;
+
     private final AtomicLong nextSequence = new AtomicLong(1);
 
     CompactedFiles(LogParts parts) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -27,22 +28,47 @@ public final class IncomingSnapshot implements AutoCloseable {
     private final LogParts parts;
     private final Runnable beforeOldIsGone;
     private final Consumer<StoredSnapshot> installed;
+
+    @GuardedBy("this")
     private final List<String> written = new ArrayList<>();
+
+    @GuardedBy("this")
     private byte[] pending = new byte[0];
+
+    @GuardedBy("this")
     private long offset;
+
+    @GuardedBy("this")
     private boolean begun;
+
+    @GuardedBy("this")
     private long messages;
     /** The messages to receive: {@link #ofRange} messages of the range at {@link #range} are here. */
+    @GuardedBy("this")
     private List<MessageRange> ranges = List.of();
 
+    @GuardedBy("this")
     private int range;
+
+    @GuardedBy("this")
     private long ofRange;
+
+    @GuardedBy("this")
     private @Nullable TransferredSnapshot snapshot;
+
+    @GuardedBy("this")
     private @Nullable CompactedFileWriter writer;
+
+    @GuardedBy("this")
     private boolean complete;
+
+    @GuardedBy("this")
     private boolean closed;
+
+    @GuardedBy("this")
     private boolean lackedRoom;
     /** Whether a message in the own log differs from the received one: then nothing more is taken from it. */
+    @GuardedBy("this")
     private boolean differs;
 
     IncomingSnapshot(LogParts parts, Runnable beforeOldIsGone, Consumer<StoredSnapshot> installed) {
@@ -78,6 +104,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         return offset;
     }
 
+    @GuardedBy("this")
     private void takeFrames() {
         int used = 0;
         try {
@@ -119,6 +146,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         pending = Arrays.copyOfRange(pending, used, pending.length);
     }
 
+    @GuardedBy("this")
     private boolean take(byte type, int at, int length) throws IOException {
         int end = at + TransferFormat.FRAME_HEAD + length;
         if (ByteBuffer.wrap(pending).getInt(end) != Checksum.UNSALTED.of(pending, at, end - at)) {
@@ -147,6 +175,7 @@ public final class IncomingSnapshot implements AutoCloseable {
     }
 
     /** Returns false if the messages before are lost: an fsync failed for want of room, and the next one would not. */
+    @GuardedBy("this")
     private boolean add(TransferredSnapshot known, byte[] payload, int count) throws IOException {
         CompactedFileWriter open = writer;
         if (open != null && open.isFull()) {
@@ -169,6 +198,7 @@ public final class IncomingSnapshot implements AutoCloseable {
     }
 
     /** Takes the next frames from the own log, as long as it has all their messages. */
+    @GuardedBy("this")
     private void takeOwn() throws IOException {
         TransferredSnapshot known = snapshot;
         for (long taken = 0; known != null && !complete && !differs && taken < OWN_AT_ONCE; ) {
@@ -196,6 +226,7 @@ public final class IncomingSnapshot implements AutoCloseable {
     }
 
     /** The range of the next message; null after the last. */
+    @GuardedBy("this")
     private @Nullable MessageRange current() {
         if (range < ranges.size() && ofRange == ranges.get(range).count()) {
             range++;
@@ -205,6 +236,7 @@ public final class IncomingSnapshot implements AutoCloseable {
     }
 
     /** Whether the record has the next messages, without a gap. A gap would be noticed only after a restart. */
+    @GuardedBy("this")
     private boolean isNext(byte[] payload, int count) {
         MessageRange now = current();
         if (now == null) {
@@ -216,11 +248,13 @@ public final class IncomingSnapshot implements AutoCloseable {
                 && count <= now.count() - ofRange;
     }
 
+    @GuardedBy("this")
     private long expected() {
         return ranges.stream().mapToLong(MessageRange::count).sum();
     }
 
     /** The data is malformed or lost: receives everything again. */
+    @GuardedBy("this")
     private void restart() {
         discard();
         differs |= offset > 0; // perhaps the messages from the own log were wrong
@@ -286,6 +320,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         }
     }
 
+    @GuardedBy("this")
     private void discard() {
         try {
             if (writer != null) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.TreeSet;
 
 /** The indexes of the consensus' own few entries. So a start finds the configuration without reading all. */
 final class InternalIndex {
+    @GuardedBy("this")
     private final TreeSet<Long> indexes = new TreeSet<>();
 
     synchronized void add(long index) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.heap.MemoryLimits;
 import java.io.IOException;
@@ -25,9 +26,17 @@ final class LogReader {
 
     private final List<Object> neighbourhoods =
             Stream.generate(Object::new).limit(16).toList();
+
+    @GuardedBy("recent")
     private final Map<Long, Entry> recent = new LinkedHashMap<>(16, 0.75f, true);
+
+    @GuardedBy("recent")
     private long recentBytes;
+
+    @GuardedBy("recent")
     private long lastMissed;
+
+    @GuardedBy("recent")
     private long forgotten;
 
     LogReader(LogParts parts) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.disk.DiskFullException;
@@ -37,6 +38,7 @@ final class LogWriter {
     private final LogParts parts;
     private final RecordOutput appending;
     /** For what waited. The appending thread may write at the same time. */
+    @GuardedBy("files")
     private final RecordOutput forcing;
 
     final ReentrantLock files = new ReentrantLock();
@@ -212,7 +214,8 @@ final class LogWriter {
         }
     }
 
-    /** Forces each segment, then writes what waits for the next one. The caller has the lock {@code files}. */
+    /** Forces each segment, then writes what waits for the next one. */
+    @GuardedBy("files")
     private void forceAll() throws IOException {
         try {
             forceEach();
@@ -234,6 +237,7 @@ final class LogWriter {
         }
     }
 
+    @GuardedBy("files")
     private void forceEach() throws IOException {
         Segment segment = unforced.inFile();
         // A segment with a successor is full, so it needs no later force.
@@ -245,6 +249,7 @@ final class LogWriter {
         force(segment);
     }
 
+    @GuardedBy("files")
     private void force(Segment segment) throws IOException {
         long target = Math.min(written, segment.lastIndex());
         if (durable >= target) {
@@ -266,6 +271,7 @@ final class LogWriter {
         unforced.forced(target);
     }
 
+    @GuardedBy("files")
     private void writeWaiting(Segment next) throws IOException {
         for (UnforcedEntries.Run run = unforced.next(next); run != null; run = unforced.next(next)) {
             forcing.write(next.file(), run.at(), run.entries(), durable);

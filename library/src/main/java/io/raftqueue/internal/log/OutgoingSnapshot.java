@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,12 +28,25 @@ public final class OutgoingSnapshot implements AutoCloseable {
     private final Reclaimer reclaimer;
     private final SnapshotFile file;
     private final Function<StoredSnapshot, List<MessageRange>> takenBefore;
+
+    @GuardedBy("this")
     private final TreeMap<Long, Mark> marks = new TreeMap<>();
+
+    @GuardedBy("this")
     private @Nullable TransferredSnapshot transferred;
+
+    @GuardedBy("this")
     private List<MessageRange> ranges = List.of();
+
+    @GuardedBy("this")
     private byte[] frame = new byte[0];
+
+    @GuardedBy("this")
     private long frameStart;
+
+    @GuardedBy("this")
     private boolean last;
+
     private volatile List<MessageRange> reads;
     private volatile boolean closed;
 
@@ -94,6 +108,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         return out.toByteArray();
     }
 
+    @GuardedBy("this")
     private void begin() {
         TransferredSnapshot begun = pinned(takenBefore.apply(file.snapshot()));
         transferred = begun;
@@ -115,6 +130,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         }
     }
 
+    @GuardedBy("this")
     private long firstIdOf(int range) {
         return range < ranges.size() ? ranges.get(range).firstId() : 0;
     }
@@ -127,6 +143,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
                 .array();
     }
 
+    @GuardedBy("this")
     private void rewind(long offset) {
         var mark = marks.floorEntry(offset);
         if (mark == null) {
@@ -140,6 +157,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
     }
 
     /** Makes the frame that begins at the mark, and the mark of the next one. */
+    @GuardedBy("this")
     private void make(Mark mark) {
         if (mark.range() == ranges.size()) {
             frame = TransferFormat.frame(

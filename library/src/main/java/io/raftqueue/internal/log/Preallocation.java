@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.log.disk.DiskFullException;
@@ -25,13 +26,21 @@ final class Preallocation {
     private final int segmentBytes;
     private final Executor background;
 
+    @GuardedBy("this")
     private final Deque<Segment> ready = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private long nextSequence = 1;
+
     private final AtomicBoolean asked = new AtomicBoolean();
     private volatile long readyRoom;
     private volatile long readyBytes;
     private volatile boolean lacksRoom;
+
+    @GuardedBy("this")
     private long nextBytes;
+
+    @GuardedBy("this")
     private boolean closed;
 
     Preallocation(LogParts parts, Executor background) {
@@ -47,6 +56,7 @@ final class Preallocation {
         noteReady();
     }
 
+    @GuardedBy("this")
     private void noteReady() {
         Segment first = ready.peek();
         readyRoom = first == null ? 0 : first.room();
@@ -74,6 +84,7 @@ final class Preallocation {
     }
 
     /** Makes the next segment. On a nearly full disk it is smaller. */
+    @GuardedBy("this")
     private Segment makeNext(long needed) throws IOException {
         long capacity = needed > nextBytes ? Math.max(segmentBytes, needed) : nextBytes;
         while (true) {
@@ -111,6 +122,7 @@ final class Preallocation {
         return mayUseReserve(needed) ? makeWithReserve(needed) : makeNext(needed);
     }
 
+    @GuardedBy("this")
     private Segment makeWithReserve(long needed) throws IOException {
         try {
             return makeNext(needed);
@@ -183,6 +195,7 @@ final class Preallocation {
         }
     }
 
+    @GuardedBy("this")
     private Segment write(long capacity) throws IOException {
         if (closed) {
             throw new IOException("the log is closed");

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -18,19 +19,35 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueBodies {
     final long uid;
+
+    @GuardedBy("this")
     private final RunList runs = new RunList();
+
+    @GuardedBy("this")
     private final RunGroup lastFound = new RunGroup();
     /** The first id that this log ever had of the queue. */
+    @GuardedBy("this")
     private long begin;
 
+    @GuardedBy("this")
     private long head;
+
+    @GuardedBy("this")
     private long next;
+
+    @GuardedBy("this")
     private long floor;
+
+    @GuardedBy("this")
     private long floorToBe;
     /** Ranges below the floor that are being read, ascending. */
+    @GuardedBy("this")
     private List<MessageRange> kept = List.of();
 
+    @GuardedBy("this")
     private long headInSnapshot;
+
+    @GuardedBy("this")
     private boolean dropped;
 
     QueueBodies(long uid, long floor, long head, long next) {

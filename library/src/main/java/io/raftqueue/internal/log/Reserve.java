@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
@@ -23,6 +24,7 @@ final class Reserve {
     private final int segmentBytes;
     private volatile boolean there;
     /** Whether it was written since the start. Before, a backup may share its blocks, and deleting it frees nothing. */
+    @GuardedBy("this")
     private boolean own;
 
     private volatile boolean givenUp;

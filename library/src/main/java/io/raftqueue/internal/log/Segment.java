@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
@@ -25,11 +26,18 @@ final class Segment {
     private volatile long messages;
     private volatile long forgotten;
 
+    @GuardedBy("this")
     private @org.jspecify.annotations.Nullable DiskFile file;
+
     private volatile boolean summarized;
+
+    @GuardedBy("this")
     private int users;
+
+    @GuardedBy("this")
     private boolean recentlyUsed;
     /** The file was deleted, or closed for good. */
+    @GuardedBy("this")
     private boolean over;
 
     Segment(DiskDirectory disk, String name, long sequence, long capacity) {
@@ -180,6 +188,7 @@ final class Segment {
         }
     }
 
+    @GuardedBy("this")
     private void closeFile() {
         DiskFile open = file;
         file = null;

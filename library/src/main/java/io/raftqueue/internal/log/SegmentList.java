@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -16,7 +17,9 @@ final class SegmentList {
     @SuppressWarnings("ArrayRecordComponent")
     private record Snapshot(Segment[] segments, int contiguous) {}
 
+    @GuardedBy("this")
     private final Set<Segment> toDelete = new HashSet<>();
+
     private volatile Snapshot now = new Snapshot(new Segment[0], 0);
 
     Segment[] all() {
@@ -52,6 +55,7 @@ final class SegmentList {
         change(Arrays.asList(now.segments));
     }
 
+    @GuardedBy("this")
     private void change(List<Segment> next) {
         int contiguous = next.size() - 1;
         while (contiguous > 0) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -11,8 +12,13 @@ import java.util.Arrays;
 final class SparseIndex {
     static final int SPACING = 8192;
 
+    @GuardedBy("this")
     private int[] entry = new int[4];
+
+    @GuardedBy("this")
     private int[] offset = new int[4];
+
+    @GuardedBy("this")
     private int size;
 
     /** Adds a record, if it is far enough from the last one. {@code ordinal} counts from 0 within the segment. */

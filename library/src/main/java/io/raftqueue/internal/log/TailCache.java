@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.consensus.Entry;
 import java.util.Arrays;
 import java.util.Objects;
@@ -11,10 +12,20 @@ final class TailCache {
     static final int OVERHEAD = 80;
 
     private final long maxBytes;
+
+    @GuardedBy("this")
     private @Nullable Entry[] ring = new Entry[64];
+
+    @GuardedBy("this")
     private long first = 1;
+
+    @GuardedBy("this")
     private long next = 1;
+
+    @GuardedBy("this")
     private long bytes;
+
+    @GuardedBy("this")
     private long keptFrom = Long.MAX_VALUE;
 
     TailCache(long maxBytes) {
@@ -40,6 +51,7 @@ final class TailCache {
         removeOldest();
     }
 
+    @GuardedBy("this")
     private void removeOldest() {
         while (bytes > maxBytes && first < Math.min(next, keptFrom)) {
             bytes -= cost(remove(first++));
@@ -66,12 +78,14 @@ final class TailCache {
         bytes = 0;
     }
 
+    @GuardedBy("this")
     private Entry remove(long index) {
         Entry entry = ring[slot(index)];
         ring[slot(index)] = null;
         return Objects.requireNonNull(entry, "the cache has no gap");
     }
 
+    @GuardedBy("this")
     private void grow() {
         @Nullable Entry[] larger = new Entry[ring.length * 2];
         for (long i = first; i < next; i++) {
@@ -80,6 +94,7 @@ final class TailCache {
         ring = larger;
     }
 
+    @GuardedBy("this")
     private int slot(long index) {
         return (int) (index & (ring.length - 1));
     }

@@ -1,14 +1,18 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.wire.WireWriter;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The terms of all entries. Only the entries at which the term changes are stored. */
 final class TermIndex {
+    @GuardedBy("this")
     private final TreeMap<Long, Long> terms = new TreeMap<>();
     /** The term of the last entry; -1 if there are none. */
+    @GuardedBy("this")
     private long lastTerm = -1;
 
     synchronized void add(long index, long term) {
@@ -59,6 +63,10 @@ final class TermIndex {
     }
 
     synchronized void addAll(TermIndex other) {
-        other.terms.forEach(this::add);
+        other.copy().forEach(this::add);
+    }
+
+    private synchronized SortedMap<Long, Long> copy() {
+        return new TreeMap<>(terms);
     }
 }

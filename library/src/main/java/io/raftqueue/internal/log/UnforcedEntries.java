@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.consensus.Entry;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,14 +27,19 @@ final class UnforcedEntries {
 
     private final TailCache tail;
     /** In their files; the oldest first. */
+    @GuardedBy("this")
     private final Deque<Run> written = new ArrayDeque<>();
     /** All newer than those in {@link #written}. */
+    @GuardedBy("this")
     private final Deque<Run> waiting = new ArrayDeque<>();
 
+    @GuardedBy("this")
     private long waitingBytes;
     /** The segments before this one are full and on disk. Later ones have no byte yet. */
+    @GuardedBy("this")
     private Segment inFile;
     /** How often a force failed. */
+    @GuardedBy("this")
     private long failures;
 
     UnforcedEntries(TailCache tail, Segment inFile) {
@@ -76,6 +82,7 @@ final class UnforcedEntries {
         }
     }
 
+    @GuardedBy("this")
     private void await(Run run) {
         waiting.add(run);
         waitingBytes += run.bytes();
@@ -125,6 +132,7 @@ final class UnforcedEntries {
         keepInMemory();
     }
 
+    @GuardedBy("this")
     private void keepInMemory() {
         Run first = written.isEmpty() ? waiting.peek() : written.peek();
         tail.keepFrom(first == null ? Long.MAX_VALUE : first.entries().get(0).index());

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -28,6 +29,7 @@ public final class DuplicateProcesses {
     private record Live(long start, long heardAt, long otherAt) {}
 
     /** In the order of their last messages. */
+    @GuardedBy("this")
     private final Map<UUID, Live> live = new LinkedHashMap<>(64, 0.75f, true);
 
     private final Predicate<UUID> members;
@@ -58,6 +60,7 @@ public final class DuplicateProcesses {
     }
 
     /** Makes room, but never forgets a member: otherwise another process could send in its name. */
+    @GuardedBy("this")
     private void forgetStranger() {
         if (live.size() >= REMEMBERED) {
             for (UUID known : live.keySet()) {

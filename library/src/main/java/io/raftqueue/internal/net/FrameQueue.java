@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import java.util.ArrayDeque;
@@ -15,10 +16,19 @@ final class FrameQueue {
     record Frame(byte[] payload, @Nullable String to) {}
 
     private final long mostBytes;
+
+    @GuardedBy("this")
     private final ArrayDeque<Frame> frames = new ArrayDeque<>();
+
     private final HeapShare heap = HeapBudget.ofThisProcess().share();
+
+    @GuardedBy("this")
     private long bytes;
+
+    @GuardedBy("this")
     private long addedAt = System.nanoTime();
+
+    @GuardedBy("this")
     private boolean closed;
 
     /** @param mostBytes of all frames; an empty queue accepts one larger frame */
@@ -47,6 +57,7 @@ final class FrameQueue {
         return frame;
     }
 
+    @GuardedBy("this")
     private void count(long more) {
         bytes += more;
         heap.add(more);

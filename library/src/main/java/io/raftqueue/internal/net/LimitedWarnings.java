@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -9,8 +10,14 @@ public final class LimitedWarnings {
 
     private final int perMinute;
     private final Consumer<String> log;
+
+    @GuardedBy("this")
     private int logged;
+
+    @GuardedBy("this")
     private long since;
+
+    @GuardedBy("this")
     private long leftOut;
 
     public LimitedWarnings(int perMinute, Consumer<String> log) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -30,10 +31,16 @@ final class OutboundConnection implements AutoCloseable {
     private int formatLevel;
     private boolean silent;
 
-    // The lock guards the fields from here on. Nobody waits for the network while he has it.
+    /** Never held while waiting for the network. */
     private final ReentrantLock lock = new ReentrantLock();
+
+    @GuardedBy("lock")
     private final FrameWriter writer;
+
+    @GuardedBy("lock")
     private final Pulses pulses = new Pulses(System.nanoTime());
+
+    @GuardedBy("lock")
     private @Nullable IOException failure;
 
     /** @param buffer belongs to this connection until it is closed */
@@ -67,6 +74,7 @@ final class OutboundConnection implements AutoCloseable {
     }
 
     /** A failure is kept for the link's thread. */
+    @GuardedBy("lock")
     private boolean write() {
         if (failure == null) {
             try {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.tls;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,6 +52,7 @@ public final class TlsConnection implements AutoCloseable {
     private final ReentrantLock writing = new ReentrantLock();
 
     /** Encrypted bytes that the connection has not taken yet. */
+    @GuardedBy("writing")
     private final ByteBuffer sent;
     /** Bytes of the connection that are not decrypted yet. Ready to be read, like {@link #decrypted}. */
     private final ByteBuffer received;
@@ -228,6 +230,7 @@ public final class TlsConnection implements AutoCloseable {
         }
     }
 
+    @GuardedBy("writing")
     private void wrap(ByteBuffer bytes) throws IOException {
         sent.clear();
         try {
@@ -241,6 +244,7 @@ public final class TlsConnection implements AutoCloseable {
         }
     }
 
+    @GuardedBy("writing")
     private boolean flush() throws IOException {
         if (sent.hasRemaining()) {
             SocketChannel channel = nonBlocking();

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.auth;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -9,6 +10,7 @@ final class LogThrottle {
     private static final int MOST = 1_000;
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    @GuardedBy("this")
     private final Map<String, Long> last = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 

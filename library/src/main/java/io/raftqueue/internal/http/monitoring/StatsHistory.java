@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.monitoring;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Histogram;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
@@ -38,9 +39,17 @@ public final class StatsHistory {
 
     private final RaftNode node;
     private final LongSupplier nanoTime;
+
+    @GuardedBy("this")
     private final Deque<Sample> samples = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private Map<String, Still> still = Map.of();
+
+    @GuardedBy("this")
     private final Map<String, QueueHistory> courses = new HashMap<>();
+
+    @GuardedBy("this")
     private int looks;
 
     public StatsHistory(RaftNode node, LongSupplier nanoTime) {

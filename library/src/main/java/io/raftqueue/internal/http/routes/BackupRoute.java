@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -74,7 +75,10 @@ final class BackupRoute {
     private static final class Stream extends OutputStream implements Response.Rest {
         private static final byte[] NOTHING = {};
 
+        @GuardedBy("this")
         private @Nullable CompletableFuture<byte[]> wanted;
+
+        @GuardedBy("this")
         private boolean closed;
 
         @Override

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.http.Problem;
 
 /**
@@ -10,9 +11,11 @@ public final class ResponseMemory {
     private final InFlightRequests inFlight;
 
     /** What {@link InFlightRequests#untaken} counts for this answer. */
+    @GuardedBy("this")
     private int reserved;
 
     /** Bytes that exist. */
+    @GuardedBy("this")
     private long used;
 
     ResponseMemory(InFlightRequests inFlight) {
@@ -52,6 +55,7 @@ public final class ResponseMemory {
         return reserved > BodyMemory.SMALL;
     }
 
+    @GuardedBy("this")
     private void reserve(long bytes) {
         int after = (int) Math.min(Integer.MAX_VALUE, bytes);
         if (!inFlight.untaken.reserve(reserved, after)) {

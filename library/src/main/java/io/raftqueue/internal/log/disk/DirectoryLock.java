@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -27,8 +28,13 @@ final class DirectoryLock {
 
     private final Path directory;
     private final boolean posix;
+
+    @GuardedBy("this")
     private @Nullable Path owned;
+
+    @GuardedBy("this")
     private @Nullable FileChannel inThisProcess;
+
     private volatile @Nullable FileChannel file;
 
     DirectoryLock(Path directory, boolean posix) {

@@ -1,6 +1,7 @@
 package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -78,8 +79,13 @@ public final class SendCommand implements Callable<Integer> {
 
     private final Object batchUnderWay = new Object();
     private final AtomicInteger signals = new AtomicInteger();
+
     private long sent;
-    private long throughLine;
+
+    /** Volatile because the handler of a second signal reads it without waiting for the batch in flight. */
+    private volatile long throughLine;
+
+    @GuardedBy("batchUnderWay")
     private boolean failed;
 
     @Override

@@ -2,6 +2,7 @@ package io.raftqueue.server.client.work;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
@@ -95,7 +96,9 @@ public final class WorkCommand extends OfQueue {
     /** Whether the command could be run for any message yet. */
     private volatile boolean ran;
 
+    @GuardedBy("this")
     private long lastSignal;
+
     private @Nullable String trouble;
     private volatile @Nullable CommandFailure failure;
 

@@ -1,5 +1,6 @@
 package io.raftqueue.server.client.work;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.messages.Received;
 import io.raftqueue.server.client.terminal.Output;
@@ -31,7 +32,11 @@ final class Working {
     private final Process process;
     private final Thread listener;
     private final Thread printer;
+
+    @GuardedBy("this")
     private final byte[] end = new byte[ERROR];
+
+    @GuardedBy("this")
     private long written;
 
     /** Why it was ended from here; empty if it was not. */
