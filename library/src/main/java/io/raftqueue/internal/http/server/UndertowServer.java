@@ -197,7 +197,7 @@ public record UndertowServer(
                 .set(Options.RECEIVE_BUFFER, RECEIVE_BUFFER_BYTES)
                 // Small, because data that the kernel took counts as delivered, even if nobody reads it.
                 .set(Options.SEND_BUFFER, SEND_BUFFER_BYTES)
-                // XNIO accepts connections before Connections can refuse them. Without this limit, a burst would take
+                // XNIO accepts connections before the limiter can refuse them. Without this limit, a burst would take
                 // all file descriptors.
                 .set(Options.CONNECTION_HIGH_WATER, limits.connections() + NOT_ADMITTED_YET)
                 .getMap();
