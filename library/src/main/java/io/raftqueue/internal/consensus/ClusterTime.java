@@ -1,13 +1,13 @@
 package io.raftqueue.internal.consensus;
 
 /**
- * The cluster's time in milliseconds. Only leaders advance it, by their monotonic clock. A new leader continues from
- * the newest entry in its log, or from a later time that the leader of that entry's term sent. So no time passes
- * without a leader, and none passes twice. The time of other leaders is ignored: such a leader may have been suspended
- * while another one led, and its time could end newer leases early.
+ * The cluster time in milliseconds. Only leaders advance it, using their monotonic clock. A new leader continues from
+ * the newest entry in its log, or from a later time sent by the leader of that entry's term. So no time elapses without
+ * a leader, and no interval is counted twice. Times from other leaders are ignored: such a leader may have been
+ * suspended while another one led, and its time could expire newer leases early.
  *
- * <p>No time passes either while the leader stands still, because its machine was paused or its disk hung. Its callers
- * could extend and acknowledge nothing meanwhile.
+ * <p>Time also stops while the leader stalls, for example because its machine is paused or its disk hangs, since
+ * callers cannot extend or acknowledge leases during a stall.
  */
 final class ClusterTime {
     private long last;
@@ -17,20 +17,20 @@ final class ClusterTime {
     private long anchorTime;
     private long anchorNanos;
 
-    /** Notes term and time of the newest entry in the log, or of the snapshot that replaces it. */
+    /** Records the term and time of the newest log entry, or of the snapshot that replaces it. */
     void newest(long entryTerm, long time) {
         last = entryTerm == term ? Math.max(last, time) : time;
         term = entryTerm;
     }
 
-    /** Notes the time that a leader sent. */
+    /** Records the time received from a leader. */
     void heard(long leaderTerm, long time) {
         if (leaderTerm == term) {
             last = Math.max(last, time);
         }
     }
 
-    /** Leadership begins, or resumes after a stall: from now on, this server's clock advances the time. */
+    /** Anchors cluster time to this server's clock, when it becomes leader or resumes after a stall. */
     void anchor(long now) {
         anchorTime = last;
         anchorNanos = now;

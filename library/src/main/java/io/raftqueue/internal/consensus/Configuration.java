@@ -5,13 +5,16 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The members of the cluster. The newest configuration in the log is in force, committed or not (Raft thesis, 4.1). */
+/**
+ * The cluster membership. The latest configuration in the log takes effect whether or not it is committed (Raft thesis,
+ * 4.1).
+ */
 public record Configuration(UUID clusterId, List<Member> members) {
     public Configuration {
         members = List.copyOf(members);
     }
 
-    /** The member with that incarnation, or null. */
+    /** Returns the member with this incarnation, or null. */
     public @Nullable Member member(UUID incarnation) {
         for (Member m : members) {
             if (m.incarnation().equals(incarnation)) {
@@ -21,23 +24,23 @@ public record Configuration(UUID clusterId, List<Member> members) {
         return null;
     }
 
-    /** Whether that incarnation has a vote. */
+    /** Whether this incarnation is a voter. */
     public boolean isVoter(UUID incarnation) {
         Member m = member(incarnation);
         return m != null && m.voter();
     }
 
-    /** The members with a vote. */
+    /** Returns the voting members. */
     public List<Member> voters() {
         return members.stream().filter(Member::voter).toList();
     }
 
-    /** Votes needed to elect and to commit. */
+    /** Returns the quorum size for elections and commits. */
     public int majority() {
         return votes() / 2 + 1;
     }
 
-    /** Whether the cluster has a majority when any one of its voters fails. */
+    /** Whether the cluster keeps a quorum if any one voter fails. */
     public boolean sparesOne() {
         return votes() > majority();
     }
@@ -50,7 +53,7 @@ public record Configuration(UUID clusterId, List<Member> members) {
         return votes;
     }
 
-    /** This configuration with {@code member} added. It replaces a member of the same incarnation. */
+    /** Returns a copy with {@code member} added, replacing any member with the same incarnation. */
     public Configuration with(Member member) {
         List<Member> next = new ArrayList<>(members.size() + 1);
         boolean replaced = false;
@@ -68,7 +71,7 @@ public record Configuration(UUID clusterId, List<Member> members) {
         return new Configuration(clusterId, next);
     }
 
-    /** This configuration without that incarnation. */
+    /** Returns a copy without this incarnation. */
     public Configuration without(UUID incarnation) {
         return new Configuration(
                 clusterId,

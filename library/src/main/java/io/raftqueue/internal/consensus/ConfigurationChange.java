@@ -6,7 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.UUID;
 
-/** Checks whether a leader may begin a change of configuration (thesis 4.1 and 4.2.1; raft-dev, July 2015). */
+/** Checks whether a leader may start a configuration change (thesis 4.1 and 4.2.1; raft-dev, July 2015). */
 final class ConfigurationChange {
     private final Server server;
     private final Leadership leadership;
@@ -57,14 +57,13 @@ final class ConfigurationChange {
 
     private void checkShape() {
         if (!server.storage.roomFor(InternalEntryCodec.encode(next).length)) {
-            throw new ConfigurationRefusedException(
-                    Reason.NO_ROOM, "the leader's disk has no room for another entry: make room first");
+            throw new ConfigurationRefusedException(Reason.NO_ROOM, "the leader's disk is full: free some space first");
         }
         Set<UUID> incarnations = new LinkedHashSet<>();
         Set<String> votingIds = new LinkedHashSet<>();
         for (Member m : next.members()) {
             if (!incarnations.add(m.incarnation())) {
-                throw invalid("incarnation " + m.incarnation() + " is there twice");
+                throw invalid("incarnation " + m.incarnation() + " is listed twice");
             }
             if (m.voter() && !votingIds.add(m.id())) {
                 throw invalid("two voters are named " + m.id() + ": remove the old one first");
@@ -74,12 +73,12 @@ final class ConfigurationChange {
             throw invalid("no voter is left");
         }
         if (!next.clusterId().equals(current.clusterId())) {
-            throw invalid("it is of cluster " + next.clusterId() + ", this one is " + current.clusterId());
+            throw invalid("it belongs to cluster " + next.clusterId() + ", but this cluster is " + current.clusterId());
         }
     }
 
     private static ConfigurationRefusedException invalid(String why) {
-        return new ConfigurationRefusedException(Reason.INVALID, "no such configuration is possible: " + why);
+        return new ConfigurationRefusedException(Reason.INVALID, "invalid configuration: " + why);
     }
 
     private void checkStep() {
@@ -93,7 +92,8 @@ final class ConfigurationChange {
         if (changed > 1) {
             throw new ConfigurationRefusedException(
                     Reason.NOT_SINGLE_STEP,
-                    changed + " votes would change at once; majorities overlap only when one does: change one by one");
+                    changed + " voters would change at once, but only a single change keeps quorums overlapping: "
+                            + "change one at a time");
         }
     }
 
@@ -107,7 +107,7 @@ final class ConfigurationChange {
                 if (silent || waits || lag > server.options.promotionLag()) {
                     throw new ConfigurationRefusedException(
                             Reason.NOT_CAUGHT_UP,
-                            m.id() + " lacks " + lag + " entries" + (silent ? " and is silent" : "")
+                            m.id() + " lacks " + lag + " entries" + (silent ? " and is not responding" : "")
                                     + ": let it catch up as a learner first");
                 }
             }

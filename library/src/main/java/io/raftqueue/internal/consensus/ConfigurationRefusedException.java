@@ -1,10 +1,10 @@
 package io.raftqueue.internal.consensus;
 
-/** A configuration change was refused. Nothing changed. */
+/** Thrown when a configuration change is rejected. Nothing has changed. */
 public final class ConfigurationRefusedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Why the change was refused. */
+    /** The reason for the rejection. */
     public enum Reason {
         NOT_LEADER,
         /** This term's no-op is not committed yet (Ongaro's correction of single-server changes): try again soon. */
@@ -13,11 +13,11 @@ public final class ConfigurationRefusedException extends RuntimeException {
         CHANGE_RUNNING,
         /** More than one voter would be added or removed at once (thesis 4.1). */
         NOT_SINGLE_STEP,
-        /** There would be no voter or two voters with one id, or the cluster id is wrong. */
+        /** There would be no voter, two voters would share an id, or the cluster id is wrong. */
         INVALID,
-        /** The new voter is silent or far behind, and would delay commits. */
+        /** The new voter is unresponsive or far behind, and would delay commits. */
         NOT_CAUGHT_UP,
-        /** The voters that are up would not be a majority of the new configuration. */
+        /** The live voters would not form a quorum in the new configuration. */
         WOULD_LOSE_MAJORITY,
         /** The leader's disk is full. */
         NO_ROOM

@@ -5,8 +5,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configurations in the log, by index. The newest is in force (thesis 4.1). If it is truncated, the one before it
- * is again.
+ * The configurations in the log, by index. The newest is in effect (thesis 4.1). If it is truncated, the previous one
+ * takes effect again.
  */
 final class Configurations {
     private final TreeMap<Long, Configuration> byIndex = new TreeMap<>();
@@ -40,20 +40,23 @@ final class Configurations {
         return byIndex.isEmpty() ? 0 : byIndex.firstKey();
     }
 
-    /** The configuration before the newest one, or null. */
+    /** Returns the configuration before the newest one, or null. */
     @Nullable
     Configuration beforeNewest() {
         return at(newestIndex - 1);
     }
 
-    /** The configuration in force at that index, or null. */
+    /** Returns the configuration in effect at the index, or null. */
     @Nullable
     Configuration at(long index) {
         Map.Entry<Long, Configuration> floor = byIndex.floorEntry(index);
         return floor == null ? null : floor.getValue();
     }
 
-    /** The log was truncated from {@code index} on. Returns whether this changed the newest configuration. */
+    /**
+     * Removes the configurations from {@code index} on, after a log truncation. Returns whether the newest
+     * configuration changed.
+     */
     boolean truncateFrom(long index) {
         boolean changed = newestIndex() >= index;
         byIndex.tailMap(index, true).clear();
@@ -61,7 +64,7 @@ final class Configurations {
         return changed;
     }
 
-    /** Forgets the configurations that are not needed for {@code index} and later. */
+    /** Discards the configurations that are not needed for {@code index} or later. */
     void forgetBefore(long index) {
         Long floor = byIndex.floorKey(index);
         if (floor != null) {

@@ -7,15 +7,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raft, as in the paper and Ongaro's thesis, without threads, clock, I/O or randomness of its own. One thread calls it
- * with events and the time; its effects go to {@link RaftStorage}, {@link RaftOutbox} and {@link ConsensusListener}.
+ * The Raft state machine, following the paper and Ongaro's thesis, with no threads, clock, I/O or randomness of its
+ * own. A single thread drives it with events and the current time; its effects go to {@link RaftStorage},
+ * {@link RaftOutbox} and {@link ConsensusListener}.
  *
- * <p>That thread begins each batch with {@link #advanceClock} or {@link #resumeAfterStall}, and hands in every input that waits ({@link #receive}, {@link #propose}, {@link #durableAdvanced},
- * {@link #tick} at least every 20 ms, …), then calls {@link #flush} once. Flush appends proposals, and sends entries
- * and answers, so that a batch of inputs costs one append and few messages. Then the thread applies entries up to
- * {@link #commitIndex}. Times are nanoseconds of any monotonic clock. Exceptions of the storage, and
- * {@link IllegalStateException} when an invariant is broken, mean that this server must stop; every other call may be
- * repeated.
+ * <p>That thread starts each batch with {@link #advanceClock} or {@link #resumeAfterStall}, passes in all pending
+ * inputs ({@link #receive}, {@link #propose}, {@link #durableAdvanced}, {@link #tick} at least every 20 ms, …), and
+ * then calls {@link #flush} once. The flush appends proposals and sends entries and responses, so a batch of inputs
+ * costs one append and few messages. The thread then applies entries up to {@link #commitIndex}. Times are nanoseconds
+ * from any monotonic clock. Storage exceptions, and an {@link IllegalStateException} for a violated invariant, are
+ * fatal to this server; any other call may be retried.
  */
 public final class Consensus {
     private Server server;
@@ -42,22 +43,22 @@ public final class Consensus {
     }
 
     /**
-     * Writes the first entry of a new cluster's log: its configuration. Give all first members the same one. The caller
-     * makes it durable before {@link #start}.
+     * Writes the initial configuration as the first entry of a new cluster's log. All initial members must use the same
+     * one. The caller makes it durable before {@link #start}.
      */
     public static void bootstrap(RaftStorage storage, Configuration first, long time) {
         // A bootstrap that crashed may have left a term without a vote, and an empty log.
         boolean unused = storage.lastIndex() == 0 && storage.term() <= 1 && storage.votedFor() == null;
         if (!unused) {
-            throw new IllegalStateException("a cluster begins on an empty log; this one has term " + storage.term()
-                    + " and entries up to " + storage.lastIndex());
+            throw new IllegalStateException("a cluster can only be bootstrapped on an empty log; this one has term "
+                    + storage.term() + " and entries up to " + storage.lastIndex());
         }
         storage.saveTermAndVote(1, null);
         storage.append(List.of(new Entry(1, 1, true, time, InternalEntryCodec.encode(first))));
     }
 
     /**
-     * Writes the first configuration of a new cluster behind the log of another one, whose members have no part in it. The
+     * Appends the initial configuration of a new cluster to the log of an old one, whose members are excluded. The
      * caller makes it durable before {@link #start}.
      */
     public static void goOnAlone(RaftStorage storage, Configuration only, long time) {
@@ -75,18 +76,18 @@ public final class Consensus {
         server.start(snapshot);
     }
 
-    /** Notes the cluster's time that a leader told this server before its start. */
+    /** Records the cluster time that this server received from a leader before it restarted. */
     public void timeHeard(long term, long time) {
         server.time.heard(term, time);
     }
 
-    /** Starts again, after {@link #bootstrap} wrote to a storage that was empty. Open reads are forgotten. */
+    /** Restarts after {@link #bootstrap} has written to previously empty storage. Pending reads are dropped. */
     public void restart(long now) {
         server = server.anew();
         start(null, now);
     }
 
-    /** Advances the cluster time, if this server leads. No other method does, whatever time it is given. */
+    /** Advances cluster time if this server is the leader. No other method advances it, whatever time it is passed. */
     public void advanceClock(long now) {
         server.now = now;
         if (server.leadership != null) {
@@ -111,28 +112,28 @@ public final class Consensus {
         server.tick();
     }
 
-    /** Handles a message. It is dropped if it is for another incarnation or from another cluster. */
+    /** Handles a message. Drops it if it is addressed to another incarnation or comes from another cluster. */
     public void receive(Envelope envelope, long now) {
         server.now = now;
         server.inbox.receive(envelope);
     }
 
-    /** {@link RaftStorage#durableIndex()} has increased. */
+    /** Called when {@link RaftStorage#durableIndex()} has increased. */
     public void durableAdvanced(long now) {
         server.now = now;
         server.followerLog.durableAdvanced();
     }
 
-    /** Whether this server leads, and an fsync of its log would commit more entries. */
+    /** Whether this server is the leader and an fsync of its log would commit more entries. */
     public boolean awaitsOwnCopy() {
         return server.leadership != null && server.leadership.awaitsOwnCopy();
     }
 
     /**
-     * Proposes an entry. The next {@link #flush} appends it, unless this server stops leading before.
+     * Proposes an entry. The next {@link #flush} appends it, unless this server steps down first.
      *
-     * @return its index; 0 if this server does not lead, hands over leadership, or has no disk space to resume after a
-     *     stall: then nothing is appended
+     * @return its index, or 0 if the proposal is dropped because this server is not the leader, is transferring
+     *     leadership, or lacks the disk space to resume after a stall
      */
     public long propose(byte[] payload, long now) {
         server.now = now;
@@ -145,16 +146,16 @@ public final class Consensus {
         return server.leadership != null && server.leadership.proposals.awaitFlush();
     }
 
-    /** Call it after a batch of inputs: appends proposed entries and sends all messages that are due. */
+    /** Appends the proposed entries and sends all messages that are due. Call it after each batch of inputs. */
     public void flush(long now) {
         flush(now, Long.MAX_VALUE);
     }
 
     /**
-     * As {@link #flush(long)}, but with fewer messages while a leader is busy.
+     * Like {@link #flush(long)}, but sends fewer messages while the leader is busy.
      *
-     * @param awaited the last proposal for which somebody waits on a follower. That later ones are committed goes with the next
-     *     entries, the next heartbeat, or {@link #sendCommit}
+     * @param awaited the last proposal that a caller on a follower is waiting for. The commit of later entries is
+     *     piggybacked on the next append or heartbeat, or sent by {@link #sendCommit}
      */
     public void flush(long now, long awaited) {
         server.now = now;
@@ -165,7 +166,9 @@ public final class Consensus {
         server.reads.flush();
     }
 
-    /** Tells each follower how far the log is committed, unless it knows. Does nothing unless this server leads. */
+    /**
+     * Sends the commit index to each follower that does not have it yet. Does nothing unless this server is the leader.
+     */
     public void sendCommit(long now) {
         server.now = now;
         if (server.leadership != null) {
@@ -174,12 +177,11 @@ public final class Consensus {
     }
 
     /**
-     * Appends a new configuration, which is in force at once. Leader only.
+     * Appends a new configuration, which takes effect immediately. Leader only.
      *
-     * @param force skips the checks of which members are up (NOT_CAUGHT_UP, WOULD_LOSE_MAJORITY), but not the rules of
-     *     Raft
-     * @return index of its entry; the listener is told when it is committed
-     * @throws ConfigurationRefusedException with the reason, when it is refused; nothing changed
+     * @param force skips the liveness checks (NOT_CAUGHT_UP, WOULD_LOSE_MAJORITY), but not Raft's safety rules
+     * @return the index of its entry; the listener is notified when it is committed
+     * @throws ConfigurationRejectedException if the change is rejected; nothing has changed
      */
     public long changeConfiguration(Configuration next, boolean force, long now) {
         server.now = now;
@@ -188,9 +190,9 @@ public final class Consensus {
     }
 
     /**
-     * Asks for a read index, on any server. {@link ConsensusListener#readReady} is called later, with an index that
-     * covers everything acknowledged before this call. The request survives changes of leader, and waits without a
-     * limit: see {@link #cancelRead}.
+     * Requests a read index, on any server. {@link ConsensusListener#readReady} is called later with an index that
+     * covers everything acknowledged before this call. The request survives leader changes and has no timeout: see
+     * {@link #cancelRead}.
      */
     public void readIndex(long readId, long now) {
         server.now = now;
@@ -202,8 +204,8 @@ public final class Consensus {
     }
 
     /**
-     * Transfers leadership; does nothing unless this server leads. It refuses proposals, brings the target up to date
-     * and lets it start an election. It gives up after an election timeout.
+     * Transfers leadership; does nothing unless this server is the leader. The leader rejects proposals, brings the
+     * target up to date and tells it to start an election. The transfer is aborted after an election timeout.
      *
      * @param to the target; null for the voter with the longest log
      */
@@ -215,8 +217,8 @@ public final class Consensus {
     }
 
     /**
-     * The connection to a server broke. If that is the leader, this server soon tries an election. A leader steps down
-     * soon if too few servers come back.
+     * Reports that the connection to a peer was lost. If the peer is the leader, this server campaigns soon. A leader
+     * steps down soon unless enough peers reconnect.
      */
     public void peerUnreachable(UUID peer, long now) {
         server.now = now;
@@ -229,9 +231,10 @@ public final class Consensus {
     }
 
     /**
-     * A leader offered a snapshot. Call it once for each transfer, or for each chunk.
+     * Handles a leader's offer of a snapshot. Call it once per transfer or once per chunk.
      *
-     * @return whether to accept it: the sender leads the current term, and the snapshot is ahead of the commit index
+     * @return whether to accept it: the sender is the leader of the current term, and the snapshot is ahead of the
+     *     commit index
      */
     public boolean snapshotOffered(UUID leader, long term, long index, long now) {
         server.now = now;
@@ -239,15 +242,15 @@ public final class Consensus {
     }
 
     /**
-     * The storage and the state now have this snapshot. Call it only for a snapshot that {@link #snapshotOffered}
-     * accepted, or for one of the own state (index at most {@link #commitIndex}).
+     * Reports that the storage and the state machine now have this snapshot. Call it only for a snapshot that
+     * {@link #snapshotOffered} accepted, or for a local one (index at most {@link #commitIndex}).
      */
     public void snapshotInstalled(SnapshotPoint snapshot, long now) {
         server.now = now;
         server.snapshotInstalled(snapshot);
     }
 
-    /** The follower has installed a snapshot with this index. */
+    /** Reports that the follower has installed a snapshot with this index. */
     public void snapshotSent(UUID follower, long index, long now) {
         server.now = now;
         FollowerProgress f = server.leadership == null ? null : server.leadership.follower(follower);
@@ -256,7 +259,7 @@ public final class Consensus {
         }
     }
 
-    /** The transfer failed. The listener is asked for a new one after a heartbeat interval. */
+    /** Reports a failed snapshot transfer. The listener is asked to retry after a heartbeat interval. */
     public void snapshotFailed(UUID follower, long now) {
         server.now = now;
         FollowerProgress f = server.leadership == null ? null : server.leadership.follower(follower);
@@ -266,7 +269,7 @@ public final class Consensus {
     }
 
     /**
-     * The data that a snapshot at this index must contain. The index lies between that of the newest snapshot and
+     * Returns the metadata for a snapshot at this index, which must lie between the newest snapshot and
      * {@link #commitIndex}.
      */
     public SnapshotPoint snapshotPoint(long index) {
@@ -281,7 +284,10 @@ public final class Consensus {
         return server.term();
     }
 
-    /** The largest commit index that the leader sent. On a follower that lags it is ahead of {@link #commitIndex}. */
+    /**
+     * Returns the highest commit index received from the leader. On a lagging follower it is ahead of
+     * {@link #commitIndex}.
+     */
     public long knownCommitIndex() {
         return Math.max(server.commitIndex, server.followerLog.leaderCommit());
     }
@@ -316,27 +322,37 @@ public final class Consensus {
         return server.configurations.newestIndex() <= server.commitIndex;
     }
 
-    /** Whether this server leads and the no-op of its term is committed. */
+    /** Whether this server is the leader and the no-op of its term is committed. */
     public boolean serving() {
         return server.leadership != null && server.leadership.serving();
     }
 
-    /** Bytes of payload that this leader appended and that are not yet committed. The caller limits them. */
+    /**
+     * Returns the payload bytes that this leader has appended but not yet committed. The caller uses this for
+     * backpressure.
+     */
     public long uncommittedBytes() {
         return server.leadership == null ? 0 : server.leadership.proposals.uncommittedBytes();
     }
 
-    /** Whether this follower has no room for the leader's entries. Its log does not advance until there is room. */
+    /**
+     * Whether this follower has no disk space for the leader's entries. Its log does not advance until space is freed.
+     */
     public boolean full() {
         return server.leadership == null && server.followerLog.isFull();
     }
 
-    /** Cluster time in milliseconds, as of the last {@link #advanceClock}. Followers have the last time that they received. */
+    /**
+     * Returns the cluster time in milliseconds, as of the last {@link #advanceClock}. A follower returns the last time
+     * it received.
+     */
     public long clusterTime() {
         return server.time.last();
     }
 
-    /** Milliseconds since the last message of this term's leader; 0 on the leader itself; -1 without a leader. */
+    /**
+     * Returns the milliseconds since the last message from this term's leader; 0 on the leader, -1 without a leader.
+     */
     public long leaderSilentMillis(long now) {
         if (server.leader == null) {
             return -1;
@@ -344,7 +360,7 @@ public final class Consensus {
         return server.leadership != null ? 0 : Math.max(0, (now - server.leaderHeardAt) / 1_000_000);
     }
 
-    /** The followers, if this server leads; otherwise empty. */
+    /** Returns the status of each follower; empty unless this server is the leader. */
     public List<FollowerStatus> followers(long now) {
         return server.leadership == null ? List.of() : server.leadership.status(now);
     }

@@ -3,38 +3,39 @@ package io.raftqueue.internal.consensus;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Receives the events of the consensus, during calls of {@link Consensus}. Listeners must not call it back. */
+/** Receives consensus events, synchronously from calls to {@link Consensus}. Listeners must not call back into it. */
 public interface ConsensusListener {
-    /** The newest configuration in the log changed (committed false), or the newest one became committed (true). */
+    /** Called when the newest configuration in the log changes ({@code committed} is false) or is committed (true). */
     void configurationChanged(Configuration newest, long index, boolean committed);
 
     /**
-     * The role changed. When a leader loses its role, proposals that were not flushed are dropped, and the outcome of
+     * Called when the role changes. When a leader steps down, unflushed proposals are dropped and the outcome of
      * flushed ones is unknown.
      */
     void roleChanged(RaftRole from, RaftRole to, long term);
 
-    /** The leader of the term is known now, or unknown (null). */
+    /** Called when the term's leader becomes known, or unknown (null). */
     void leaderChanged(@Nullable UUID leader, long term);
 
     /**
-     * This server begins to lead. Its first entry tells the calendar, which goes on while there is no leader.
+     * Called when this server becomes leader, to obtain the cluster wall clock for its first entry. That clock keeps
+     * running while there is no leader.
      *
-     * @return in milliseconds; -1 if a majority of the members does not tell it, or not all can read it
+     * @return the time in milliseconds; -1 if no majority has reported it, or if some member cannot read such an entry
      */
     default long calendar(Configuration members) {
         return -1;
     }
 
-    /** Whether its first entry says that members began from older copies of their directories. */
+    /** Whether the new leader's first entry should record that the members were restored from backups. */
     default boolean restored() {
         return false;
     }
 
-    /** The no-op of this leader is committed: from now on it answers reads and accepts changes of configuration. */
+    /** Called when this leader's no-op is committed. From then on it serves reads and accepts configuration changes. */
     void serving(long term);
 
-    /** The read may be answered once the state has applied {@code index}. */
+    /** Called when a read index is known. The read may be served once the state machine has applied {@code index}. */
     void readReady(long readId, long index);
 
     /**
@@ -44,8 +45,8 @@ public interface ConsensusListener {
     void snapshotNeeded(Member follower, long term);
 
     /**
-     * A follower lacks entries that it acknowledged in this term: its directory was replaced by an older copy. Called
-     * repeatedly.
+     * Called, repeatedly, when a follower lacks entries that it acknowledged in this term, which means that its data
+     * directory was replaced by an older copy.
      */
     default void acknowledgedIsGone(Member follower, long acknowledged) {}
 }

@@ -9,66 +9,68 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sizes and times of the waiting messages of one queue, in a few kilobytes however many wait. It uses integers only, so
- * equal histories give equal numbers.
+ * Summarizes the sizes and send times of a queue's waiting messages in a few kilobytes, regardless of their number.
+ * Uses only integer arithmetic, so that it is deterministic.
  *
- * <p>The backlog is divided into at most {@link #MAX_STRETCHES} stretches of neighbours. A message is a {@link Stretch}
- * of its own until there are too many; then neighbours are joined as long as the two hold no more than a
- * {@link #BYTE_SHARE}th of the waiting bytes. In a queue with a limit on bytes there may be
- * {@link #MAX_EXACT_STRETCHES}, and the shares are smaller accordingly, as far as {@link StretchBudget} allows.
+ * <p>The backlog is divided into at most {@link #MAX_BUCKETS} buckets of adjacent messages. Each message has its own
+ * {@link BacklogBucket} until there are too many; then adjacent buckets are merged as long as a pair holds at most
+ * 1/{@link #BYTE_SHARE} of the waiting bytes. A queue with a byte limit may have up to {@link #MAX_EXACT_BUCKETS}
+ * proportionally smaller buckets, as far as {@link BucketBudget} allows.
  *
- * <p>Sums over whole stretches are exact. Takes cut the first stretch only, and there a message counts as the average.
- * So the error of {@link #bytes} is less than one joined stretch: by at most a {@link #BYTE_SHARE}th of the most bytes
- * that ever waited together, and so of a limit on them. A message that is leased or deleted from the middle of a joined
- * stretch counts as its average, too. A message with a {@link Tracked} keeps its place among the others, but takes no
- * part in these averages.
+ * <p>Totals over whole buckets are exact. Takes split only the first bucket, where each message counts as the bucket's
+ * average. The error of {@link #bytes} is therefore less than one merged bucket: at most 1/{@link #BYTE_SHARE} of the
+ * peak backlog in bytes, and hence of the byte limit. A message that is leased or deleted from the middle of a merged
+ * bucket also counts as the average. A {@link TrackedMessage} leaves a hole: it keeps its position but is excluded from
+ * the averages.
  *
- * <p>Members of the first release join stretches by the number of messages alone. All members do so until all of them
- * read more than level 1: if one refused a send that another accepted, their states would differ for good.
+ * <p>The first release merges buckets by message count alone. All members do the same until every member supports a
+ * level above 1: if one rejected a send that another accepted, their states would diverge permanently.
  */
 final class Backlog {
     static final int MAX_STRETCHES = 256;
 
     /**
-     * The limit in a queue with a limit on bytes. There a leased message needs its own size, because others of its
-     * stretch may leave before it. Each stretch takes about 5 bytes of a snapshot.
+     * The bucket limit for a queue with a byte limit. There a leased message needs its exact size, because others in
+     * its bucket may be removed before it. Each bucket takes about 5 bytes in a snapshot.
      */
     static final int MAX_EXACT_STRETCHES = 65_536;
 
     static final int BYTE_SHARE = 64;
 
     /**
-     * Limits joining by the number of messages, so that small ones keep different times. After joining, any two
-     * neighbours exceed one of the shares: so fewer than 2 x (64 + 16) stretches are left, and the next joining is not
-     * soon.
+     * Limits merging by message count, so that small messages keep distinct send times. After a merge, any two adjacent
+     * buckets exceed one of the shares, so fewer than 2 x (64 + 16) buckets remain and merges are infrequent.
      */
     private static final int MESSAGE_SHARE = 16;
 
-    /** At level 1. */
+    /** The bucket limit at level 1. */
     static final int MAX_COUNTED_STRETCHES = 128;
 
     private final StretchBudget budget;
 
     private ArrayDeque<Stretch> stretches = new ArrayDeque<>();
 
-    /** How many of them the budget knows. */
+    /** The number of buckets charged to the budget. */
     private int counted;
 
-    /** At level 1: how many messages a stretch takes. 0 from then on. */
+    /** The number of messages per bucket at level 1; 0 at higher levels. */
     private long grain;
 
     private long messages;
     private long totalBytes;
     private long newestSentAt;
 
-    /** The last search, to go on from there: many messages may leave the middle in order. Null after other changes. */
+    /**
+     * The last search, cached because many messages may be removed from the middle in order. Null after any other
+     * change.
+     */
     private @Nullable Search search;
 
     private static final class Search {
         private final Iterator<Stretch> rest;
         private Stretch found;
 
-        /** The place behind it. */
+        /** The end position of the bucket found, exclusive. */
         private long end;
 
         Search(Iterable<Stretch> stretches) {
@@ -91,12 +93,14 @@ final class Backlog {
         return totalBytes;
     }
 
-    /** When the oldest message was sent; 0 when there is none. */
+    /** Returns the send time of the oldest message, or 0 if the backlog is empty. */
     long oldestSentAt() {
         return stretches.isEmpty() ? 0 : stretches.getFirst().sentAt;
     }
 
-    /** @param exactly whether the queue has a limit on bytes */
+    /**
+     * @param hasByteLimit whether the queue has a byte limit
+     */
     void add(long size, long sentAtMillis, boolean exactly) {
         search = null;
         if (grain > 0) {
@@ -120,20 +124,20 @@ final class Backlog {
         counted = now;
     }
 
-    /** The queue is deleted. */
+    /** Releases the budget when the queue is deleted. */
     void drop() {
         budget.changed(-counted);
     }
 
-    /** Adds the place of a tracked message; not at level 1. */
+    /** Appends a hole for a tracked message. Not used at level 1. */
     void addApart(long sentAtMillis, boolean exactly) {
         add(0, sentAtMillis, exactly);
         stretches.getLast().apart = 1;
     }
 
     /**
-     * How many messages from the head on, up to {@code max}, surely have no more than {@code maxBytes} together; not
-     * at level 1. Where only sums of sizes are known, each message counts as the largest of its stretch.
+     * Returns how many messages from the head, up to {@code max}, are guaranteed to fit in {@code maxBytes}. Where only
+     * totals are known, each message counts as the largest in its bucket. Not used at level 1.
      */
     long within(long max, long maxBytes) {
         long count = 0;
@@ -157,12 +161,12 @@ final class Backlog {
         return Math.min(count, max);
     }
 
-    /** Removes {@code count} messages from the head. There must be as many, with none apart between them. */
+    /** Removes {@code count} messages from the head. They must exist and have no holes between them. */
     void remove(long count) {
         remove(count, false);
     }
 
-    /** Removes {@code count} places at the head that are apart. */
+    /** Removes {@code count} holes from the head. */
     void removeApart(long count) {
         remove(count, true);
     }
@@ -185,18 +189,18 @@ final class Backlog {
             left -= removed;
         }
         if (messages == 0) {
-            stretches = new ArrayDeque<>(); // the old one may have grown large
+            stretches = new ArrayDeque<>(); // the old deque may have grown large
             grain = Math.min(grain, 1);
         }
         count();
     }
 
-    /** When the first message of the stretch with that place, from 0, was sent. */
+    /** Returns the send time of the first message in the bucket that contains the zero-based position. */
     long sentAt(long place) {
         return find(place).found.sentAt;
     }
 
-    /** Finds the stretch with that place. */
+    /** Finds the bucket that contains the position. */
     private Search find(long place) {
         Search from = search;
         if (from == null || place < from.end - from.found.count) {
@@ -210,7 +214,7 @@ final class Backlog {
         return from;
     }
 
-    /** Removes {@code count} messages from that place on, from 0, with their bytes. Their places stay. */
+    /** Removes {@code count} messages and their bytes, starting at the zero-based position, and leaves holes. */
     void empty(long place, long count) {
         for (long from = place; from < place + count; ) {
             Search at = find(from);
@@ -224,8 +228,8 @@ final class Backlog {
     }
 
     /**
-     * Changes to the rules of the second release. Joined stretches stay joined. Each of their messages may be as large as the
-     * stretch, and those of the first stretch may have any size.
+     * Switches to the rules of level 5. Merged buckets stay merged. Any of their messages may be as large as the whole
+     * bucket, and those in the first bucket may have any size.
      */
     void secondLevel() {
         grain = 0;
@@ -261,24 +265,24 @@ final class Backlog {
     static Backlog read(WireReader in, int level, StretchBudget budget) {
         Backlog backlog = new Backlog(level, budget);
         int most = level == 1 ? MAX_COUNTED_STRETCHES : MAX_EXACT_STRETCHES;
-        int stretches = in.getCount(0, most, 3, "number of stretches");
+        int stretches = in.getCount(0, most, 3, "number of buckets");
         if (stretches == 0) {
             return backlog;
         }
         int form = in.getByte();
         if (form > (level == 1 ? 62 : 1)) {
-            throw in.malformed(level == 1 ? "grain of 2^" + form : "neither cut nor whole: " + form);
+            throw in.malformed(level == 1 ? "bucket size of 2^" + form : "invalid partial-bucket flag: " + form);
         }
         backlog.grain = level == 1 ? 1L << form : 0;
         backlog.newestSentAt = in.getSigned();
         long previous = backlog.newestSentAt;
         for (int i = 0; i < stretches; i++) {
-            long count = in.getVarint(1, Long.MAX_VALUE - backlog.messages, "messages of a stretch");
-            long size = in.getVarint(0, Long.MAX_VALUE - backlog.totalBytes, "bytes of a stretch");
+            long count = in.getVarint(1, Long.MAX_VALUE - backlog.messages, "message count of a bucket");
+            long size = in.getVarint(0, Long.MAX_VALUE - backlog.totalBytes, "bytes of a bucket");
             var stretch = new Stretch(count, size, 0);
             stretch.cut = i == 0 && level > 1 && form == 1;
             if (level > 1 && stretch.sizesDiffer()) {
-                stretch.largest = in.getVarint(0, Long.MAX_VALUE, "largest message of a stretch");
+                stretch.largest = in.getVarint(0, Long.MAX_VALUE, "largest message of a bucket");
             }
             previous += in.getSigned();
             stretch.sentAt = previous;
@@ -290,7 +294,7 @@ final class Backlog {
         return backlog;
     }
 
-    /** Marks the places of these ids as apart. */
+    /** Marks the positions of these ids as holes. */
     void readApart(IdRuns ids, LongUnaryOperator place) {
         if (ids.isEmpty()) {
             return;
@@ -332,7 +336,10 @@ final class Backlog {
         }
     }
 
-    /** Joins neighbours that have no more than this together, but none that was cut: its error must not grow. */
+    /**
+     * Merges adjacent buckets that fit within both limits. A partially consumed bucket is never merged, so that its
+     * error cannot grow.
+     */
     private void join(long mostBytes, long mostMessages) {
         var joined = new ArrayDeque<Stretch>();
         for (Stretch next : stretches) {

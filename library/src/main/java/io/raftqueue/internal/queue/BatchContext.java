@@ -2,7 +2,7 @@ package io.raftqueue.internal.queue;
 
 import java.util.function.LongSupplier;
 
-/** The batch that is being applied, for the commands in it. */
+/** The context shared by the commands of the batch being applied. */
 final class BatchContext {
     final Queues queues;
     final SendRules sends;
@@ -15,7 +15,7 @@ final class BatchContext {
     /** Cluster time of the entry. */
     final long time;
 
-    /** Where the bodies of the command being applied begin in the batch. */
+    /** The slot of the current command's first body in the batch. */
     int slot;
 
     BatchContext(

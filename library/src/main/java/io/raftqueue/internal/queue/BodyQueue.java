@@ -6,24 +6,24 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Bodies that the log has under one uid, numbered in the order in which they came. The log deletes them in that order.
- * So this remembers bodies that are no longer needed until all before them are not needed either.
+ * A sequence of bodies that the log stores under one uid, numbered in arrival order. The log deletes them in that
+ * order, so this class remembers released bodies until all earlier ones are released too.
  */
 final class BodyQueue {
-    /** About what the log needs for each body besides its payload. */
+    /** The approximate log overhead per body. */
     private static final int FRAME_BYTES = 64;
 
-    /** Neighbours that are no longer needed, behind one that is. */
+    /** A run of released bodies that follows a live one. */
     private record Gap(long count, long bytes) {}
 
     private final long uid;
 
-    /** The first body that the log must keep, or the next one to come. */
+    /** The first body that the log must keep, or the next body to be added. */
     private long first;
 
     private final TreeMap<Long, Gap> gaps = new TreeMap<>();
 
-    /** How many bodies the gaps have, and the bytes of their payloads. */
+    /** The number of bodies in the gaps, and their payload bytes. */
     private long dead;
 
     private long deadBytes;
@@ -37,17 +37,17 @@ final class BodyQueue {
         return uid;
     }
 
-    /** The bytes of bodies that are no longer needed and that the log cannot delete yet. */
+    /** Returns the bytes of released bodies that the log cannot delete yet. */
     long deadBytes() {
         return inLog(dead, deadBytes);
     }
 
-    /** About how many bytes of the log these bodies take. */
+    /** Returns the approximate size of these bodies in the log. */
     static long inLog(long bodies, long payloadBytes) {
         return FRAME_BYTES * bodies + payloadBytes;
     }
 
-    /** Bodies {@code body … body+count-1} are no longer needed. */
+    /** Releases the bodies {@code body … body+count-1}. */
     void left(long body, long count, long bytes, ChangeRuns runs) {
         if (count == 0) {
             return;
@@ -102,14 +102,14 @@ final class BodyQueue {
     }
 
     static BodyQueue read(WireReader in, long uid, long next) {
-        BodyQueue bodies = new BodyQueue(uid, next - in.getVarint(0, next - 1, "bodies that the log keeps"));
+        BodyQueue bodies = new BodyQueue(uid, next - in.getVarint(0, next - 1, "number of retained bodies"));
         int count = in.getCount(0, Integer.MAX_VALUE, 3, "number of gaps");
         long previous = bodies.first;
         for (int i = 0; i < count; i++) {
             long from = previous + 1 + in.getVarint(0, next - previous, "distance of a gap");
             long length = 1 + in.getVarint(0, Math.max(0, next - from), "length of a gap");
             if (from + length > next) {
-                throw in.malformed("a gap behind the last body");
+                throw in.malformed("a gap beyond the last body");
             }
             long bytes = in.getVarint(0, Long.MAX_VALUE - bodies.deadBytes, "bytes of a gap");
             bodies.gaps.put(from, new Gap(length, bytes));

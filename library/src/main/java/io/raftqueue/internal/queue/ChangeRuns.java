@@ -1,14 +1,14 @@
 package io.raftqueue.internal.queue;
 
-/** Joins neighbouring changes of one batch: 64 sends in a row are reported as one. */
+/** Coalesces adjacent changes within a batch: 64 consecutive sends are reported as one change. */
 final class ChangeRuns {
-    /** Instead of a slot: the bodies were removed. */
+    /** Sentinel slot for a run of removed bodies. */
     private static final int REMOVED = -1;
 
     private final Changes changes;
     private final long index;
 
-    // The run that is still open. Its count is 0 if there is none.
+    // The pending run. Its count is 0 if there is none.
     private long bodyQueue;
     private long firstBody;
     private int firstSlot;
@@ -19,12 +19,12 @@ final class ChangeRuns {
         this.index = index;
     }
 
-    /** Bodies from this one on came into a body queue, from that slot of the batch on. */
+    /** Records that bodies were appended to a body queue from consecutive slots of the batch. */
     void stored(long uid, long body, int bodies, int slot) {
         add(uid, body, bodies, slot, firstSlot != REMOVED && slot == firstSlot + count);
     }
 
-    /** Bodies from this one on are no longer needed. */
+    /** Records that consecutive bodies were released. */
     void removed(long uid, long body, long bodies) {
         add(uid, body, bodies, REMOVED, firstSlot == REMOVED);
     }

@@ -7,24 +7,24 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command of a program that is no member, with the number that the program gave it. It is applied once, through whichever
- * members it comes and however often: see {@link ClientSessions}.
+ * A client's command, tagged with the client's sequence number. It is applied at most once, however often and through
+ * whichever members it is submitted: see {@link ClientSessions}.
  *
- * @param session a random number, which the program keeps
- * @param request 1 for the first request of the session; the next one begins when all of this one is answered
- * @param place of the command in its request, from 0
+ * @param session a random id chosen by the client
+ * @param request 1 for the session's first request; the next request starts once this one is fully answered
+ * @param position the zero-based position of the command in its request
  */
 public record ClientCommand(long session, long request, int place, Command command) implements Command {
-    /** The most commands of one request. */
+    /** The maximum number of commands per request. */
     public static final int MOST = 2_048;
 
     public ClientCommand {
         if (session < 1 || request < 1 || place < 0 || place >= MOST) {
-            throw new IllegalArgumentException("no command of a client has session " + session + ", request " + request
-                    + " and place " + place + "; the places are 0 to " + (MOST - 1));
+            throw new IllegalArgumentException("invalid client command: session " + session + ", request " + request
+                    + ", position " + place + "; positions range from 0 to " + (MOST - 1));
         }
         if (command instanceof ClientCommand) {
-            throw new IllegalArgumentException("a command of a client has one number only");
+            throw new IllegalArgumentException("client commands cannot be nested");
         }
     }
 
@@ -95,7 +95,7 @@ public record ClientCommand(long session, long request, int place, Command comma
         return command.createsQueue();
     }
 
-    /** Without a look at its number, which {@link Queues} had before. */
+    /** Applies the wrapped command. {@link Queues} has already checked for duplicates. */
     @Override
     public Result apply(Queue queue, BatchContext batch) {
         return command.apply(queue, batch);

@@ -9,34 +9,37 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions of programs that are no members. A program numbers its requests and sends one after the other, so its session
- * knows the answers to the newest one only: a command that comes again gets its first answer.
+ * Deduplicates client commands. A client numbers its requests and sends them one at a time, so a session caches only
+ * the results of the latest request. A retried command receives its original result.
  *
- * <p>A session begins with its first request. There is no time after which it ends: the one that was not used for longest is
- * forgotten when there are too many.
+ * <p>A session starts with its first request and never times out. The least recently used session is evicted when there
+ * are too many.
  */
 final class ClientSessions {
     static final int MOST = 10_000;
 
-    /** The most numbers that all answers together have. A run of answers counts as its first one. */
+    /**
+     * The maximum total weight of the cached results, roughly the number of values they contain. A run weighs as much
+     * as its first result.
+     */
     static final int MOST_NUMBERS = 50_000;
 
-    /** The answers to the commands in the places {@code from} to {@code from + length - 1}. */
+    /** The results of the commands at positions {@code from} to {@code from + length - 1}. */
     private record Run(int from, int length, Result first) {}
 
     private static final class Session {
         private long request;
 
-        /** The highest place that has an answer; -1 if there is none. */
+        /** The highest position that has a result, or -1. */
         private int last = -1;
 
         private final List<Run> answers = new ArrayList<>(1);
 
-        /** Whether some are forgotten. */
+        /** Whether some results were evicted. */
         private boolean forgot;
     }
 
-    /** The one that was not used for longest is first. */
+    /** In access order, least recently used first. */
     private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
     private int numbers;
@@ -45,7 +48,7 @@ final class ClientSessions {
         return sessions.size();
     }
 
-    /** The first answer to this command, or why it is not applied; null when it is its turn. */
+    /** Returns the command's original result or a rejection, or null if the command should be applied now. */
     @Nullable
     Result answer(ClientCommand command) {
         Session session = sessions.get(command.session());
@@ -65,7 +68,7 @@ final class ClientSessions {
         return new Result.Refused(session.forgot ? Result.Refusal.REQUEST_OVER : Result.Refusal.PASSED_OVER);
     }
 
-    /** Keeps the answer to a command that was just applied. */
+    /** Caches the result of a command that was just applied. */
     void answered(ClientCommand command, Result result) {
         Session session = sessions.get(command.session());
         if (session == null) {
@@ -117,7 +120,7 @@ final class ClientSessions {
         }
     }
 
-    /** Half of them, so that this is seldom. */
+    /** Evicts down to half the maximum weight, so that eviction is rare. */
     private void forgetOldAnswers() {
         for (Session session : sessions.values()) {
             if (numbers <= MOST_NUMBERS / 2) {
@@ -129,8 +132,9 @@ final class ClientSessions {
     }
 
     /**
-     * Writes the sessions, the oldest first: varint count, then each: varint session, request, last place plus 1; a flag
-     * whether answers are forgotten; varint number of runs, each: varint place, length less 1, the first result.
+     * Writes the sessions, least recently used first: varint count, then for each: varint session, request, last
+     * position plus 1; a flag for evicted results; varint number of runs, each: varint position, length minus 1, the
+     * first result.
      */
     void write(WireWriter out) {
         out.putVarint(sessions.size());
@@ -150,26 +154,26 @@ final class ClientSessions {
 
     static ClientSessions read(WireReader in) {
         var read = new ClientSessions();
-        int count = in.getCount(0, MOST, 5, "number of clients' sessions");
+        int count = in.getCount(0, MOST, 5, "number of client sessions");
         for (int i = 0; i < count; i++) {
-            long number = in.getVarint(1, Long.MAX_VALUE, "session of a client");
+            long number = in.getVarint(1, Long.MAX_VALUE, "client session");
             var session = new Session();
-            session.request = in.getVarint(1, Long.MAX_VALUE, "request of a client");
-            session.last = (int) in.getVarint(0, ClientCommand.MOST, "last place of a request") - 1;
+            session.request = in.getVarint(1, Long.MAX_VALUE, "client request");
+            session.last = (int) in.getVarint(0, ClientCommand.MOST, "last position of a request") - 1;
             session.forgot = in.getFlag();
-            int runs = in.getCount(0, ClientCommand.MOST, 3, "number of answers to a client");
+            int runs = in.getCount(0, ClientCommand.MOST, 3, "number of client results");
             for (int j = 0; j < runs; j++) {
-                int from = (int) in.getVarint(0, session.last, "place of an answer");
-                int length = 1 + (int) in.getVarint(0, session.last - from, "length of a run of answers");
+                int from = (int) in.getVarint(0, session.last, "position of a result");
+                int length = 1 + (int) in.getVarint(0, session.last - from, "length of a run of results");
                 Result first = ResultCodec.read(in);
                 if (ResultRuns.following(first, length - 1) == null) {
-                    throw in.malformed("a run of answers past the last id");
+                    throw in.malformed("a run of results past the last id");
                 }
                 session.answers.add(new Run(from, length, first));
                 read.numbers += numbers(first);
             }
             if (read.sessions.put(number, session) != null) {
-                throw in.malformed("session " + number + " of a client twice");
+                throw in.malformed("duplicate client session " + number + " in the snapshot");
             }
         }
         return read;

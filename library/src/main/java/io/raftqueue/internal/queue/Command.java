@@ -14,9 +14,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to the replicated state. Each command is one record: it checks its arguments, writes and reads its bytes,
- * and applies itself to its queue. It has a row in {@link CommandTag}. {@code GoldenCommandsTest} fails until its bytes
- * are pinned there.
+ * A command to the replicated state machine. Each command is a record that validates its arguments, encodes and decodes
+ * itself, and applies itself to its queue. Each has a constant in {@link CommandTag}. {@code GoldenCommandsTest} fails
+ * until the command's encoding is pinned there.
  */
 public sealed interface Command
         permits Command.Send,
@@ -29,10 +29,10 @@ public sealed interface Command
                 ClientCommand,
                 DeliveryCommand,
                 SendingCommand {
-    /** The name of its queue. */
+    /** Returns the name of the target queue. */
     String queue();
 
-    /** The command itself, without the number that a client gave it. */
+    /** Returns the command without its {@link ClientCommand} wrapper, if any. */
     default Command plain() {
         return this;
     }
@@ -40,47 +40,50 @@ public sealed interface Command
     /** Identifies the command and its format on the wire. */
     CommandTag tag();
 
-    /** Members propose it only when all of them read that level: see {@link CommandBatch#level}. */
+    /**
+     * Returns the format level that all members must support before the command is proposed: see
+     * {@link CommandBatch#level}.
+     */
     default int level() {
         return tag().level;
     }
 
-    /** Gives its numbers, none negative, in the order in which they follow the queue's name on the wire. */
+    /** Emits the numeric fields, all non-negative, in the order in which they follow the queue name on the wire. */
     default void numbers(LongConsumer out) {}
 
-    /** Gives the names of other queues that it changes. They follow the numbers on the wire. */
+    /** Emits the names of the other queues that the command changes. They follow the numeric fields on the wire. */
     default void queues(Consumer<String> out) {}
 
-    /** Throws IllegalArgumentException for invalid names. Called for each command that is submitted. */
+    /** Throws IllegalArgumentException if a name is invalid. Called for every submitted command. */
     default void checkNames() {
         Name.checked("queue name", queue());
         queues(name -> Name.checked("queue name", name));
     }
 
-    /** How many messages it has. */
+    /** Returns the number of message bodies in the command. */
     default int bodies() {
         return 0;
     }
 
-    /** The message at that position, from 0. */
+    /** Returns the body at the zero-based index. */
     default MessageBody body(int at) {
         throw new IndexOutOfBoundsException("no message " + at + " in " + this);
     }
 
-    /** Its messages in their encoded form; null when it has them as objects. */
+    /** Returns the bodies in encoded form, or null if the command holds them as objects. */
     default @Nullable EncodedMessages encodedBodies() {
         return null;
     }
 
     /**
-     * Whether it is refused when a disk is nearly full. That is so if it has messages, unless it helps to remove
-     * others.
+     * Whether the command is rejected when a disk is nearly full. True for commands with bodies, unless they help to
+     * remove other messages.
      */
     default boolean needsDiskSpace() {
         return bodies() > 0;
     }
 
-    /** Whether it creates its queue if there is none. */
+    /** Whether the command creates its queue if it does not exist. */
     default boolean createsQueue() {
         return false;
     }
@@ -88,7 +91,7 @@ public sealed interface Command
     /** Applies the command to its queue. */
     Result apply(Queue queue, BatchContext batch);
 
-    /** The result when there is no such queue and the command creates none. */
+    /** Returns the result for a queue that does not exist, if the command does not create it. */
     default Result withoutQueue(BatchContext batch) {
         return new Result.Refused(Result.Refusal.NO_SUCH_QUEUE);
     }
@@ -171,9 +174,10 @@ public sealed interface Command
     }
 
     /**
-     * Removes messages from the head: at least one if any waits, up to {@code max}. It may remove fewer though more wait.
+     * Removes up to {@code max} messages from the head, and at least one if any is ready. It may remove fewer than are
+     * ready.
      *
-     * @param maxBytes payload bytes that the messages should not exceed together; 0 means no bound
+     * @param maxBytes a soft limit on the total payload bytes; 0 for no limit
      */
     record Take(String queue, int max, long maxBytes) implements Command {
         public Take {
@@ -181,8 +185,8 @@ public sealed interface Command
                 throw new IllegalArgumentException("a Take from queue " + queue + " asks for " + max + " messages");
             }
             if (maxBytes < 0) {
-                throw new IllegalArgumentException("a Take from queue " + queue
-                        + " must be bounded by 0 (not at all) or more bytes, not " + maxBytes);
+                throw new IllegalArgumentException(
+                        "a Take from queue " + queue + " needs a byte limit of 0 (unlimited) or more, not " + maxBytes);
             }
         }
 
@@ -214,11 +218,11 @@ public sealed interface Command
     }
 
     /**
-     * Puts taken messages that reached no caller back to their old places, even if the queue is full. It has their
-     * bodies, because not every member still has them.
+     * Returns taken messages that never reached a caller to their original positions, even if the queue is full. The
+     * command carries the bodies, because some members may have deleted them already.
      *
-     * @param queueUid of the queue from which they were taken: if it was deleted since, nothing is put back
-     * @param messages at least one, in the order of their ids, each once
+     * @param queueUid the queue they were taken from; nothing is returned if it has been deleted since
+     * @param messages at least one, in strictly ascending order of id
      */
     record PutBack(String queue, long queueUid, List<Returned> messages) implements Command {
         public PutBack {
@@ -230,7 +234,7 @@ public sealed interface Command
             for (Returned returned : messages) {
                 if (returned.id() <= previous) {
                     throw new IllegalArgumentException("a PutBack to queue " + queue + " has message " + returned.id()
-                            + " behind " + previous + ": ids start at 1 and ascend");
+                            + " after " + previous + ": ids start at 1 and ascend");
                 }
                 previous = returned.id();
             }
@@ -258,7 +262,7 @@ public sealed interface Command
             List<Returned> messages = new ArrayList<>(count);
             long id = 0;
             for (int i = 0; i < count; i++) {
-                id += 1 + in.getVarint(0, Long.MAX_VALUE - 1 - id, "distance of an id");
+                id += 1 + in.getVarint(0, Long.MAX_VALUE - 1 - id, "id delta");
                 messages.add(new Returned(id, bodies.next(in)));
             }
             return new PutBack(queue, queueUid, messages);
@@ -302,7 +306,7 @@ public sealed interface Command
         }
     }
 
-    /** A message to put back, and its old id. */
+    /** A message to return to the queue, with its original id. */
     record Returned(long id, MessageBody message) {}
 
     /** Removes every waiting message. */
@@ -319,8 +323,8 @@ public sealed interface Command
     }
 
     /**
-     * Creates the queue if needed and changes these settings, all or none. Messages already waiting stay. Other settings may have
-     * changed since the caller saw them.
+     * Creates the queue if needed and changes the given settings atomically. Existing messages are kept. The other
+     * settings are left alone, because they may have changed since the caller read them.
      */
     record Configure(String queue, Map<Setting, Long> settings) implements Command {
         public Configure {
@@ -335,12 +339,12 @@ public sealed interface Command
             }
         }
 
-        /** Sets the limits that are not null; 0 is none. */
+        /** Sets the non-null limits; 0 means unlimited. */
         public Configure(String queue, @Nullable Long maxMessages, @Nullable Long maxBytes) {
             this(queue, limits(maxMessages, maxBytes));
         }
 
-        /** Sets both limits; 0 is none. */
+        /** Sets both limits; 0 means unlimited. */
         public Configure(String queue, long maxMessages, long maxBytes) {
             this(queue, (Long) maxMessages, (Long) maxBytes);
         }
@@ -356,7 +360,7 @@ public sealed interface Command
             return limits;
         }
 
-        /** The first release knows both limits together, and nothing else. */
+        /** Whether exactly the two limits are set, which is the only form that the first release supports. */
         private boolean ofBothLimits() {
             return settings.keySet().equals(EnumSet.of(Setting.MAX_MESSAGES, Setting.MAX_BYTES));
         }
@@ -425,7 +429,7 @@ public sealed interface Command
         }
     }
 
-    /** Removes the queue with its messages, limits and counters. Its ids are never used again. */
+    /** Deletes the queue with its messages, limits and counters. Its ids are never reused. */
     record DeleteQueue(String queue) implements Command {
         @Override
         public CommandTag tag() {

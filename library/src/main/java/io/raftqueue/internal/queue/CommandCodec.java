@@ -20,33 +20,32 @@ import java.util.stream.Stream;
  * node         16 bytes
  * epoch        varint
  * serial       varint, from 1
- * messages     varint   how many bodies follow in all
- * ends         4 bytes each: where each body ends, counted from the start of the bodies, ascending
+ * messages     varint   total number of bodies
+ * ends         4 bytes each: the end offset of each body, relative to the start of the bodies, ascending
  * commands     varint count, then each:
  *                tag    byte
- *                queue  string; empty: the queue of the command before
- *                numbers, as varints, and names of other queues, as strings: what {@link Command#numbers} and
- *                        {@link Command#queues} tell of the command with that {@link CommandTag}
+ *                queue  string; empty: same as the previous command
+ *                numeric fields as varints, then other queue names as strings, as emitted by
+ *                        {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} for that {@link CommandTag}
  * bodies       each as {@link MessageCodec} writes it, to the end of the batch
  * </pre>
  *
- * Messages are numbered through the batch from 0, in the order of the commands that send them: the slot. Thanks to the
- * table of ends a message is found by its slot without reading anything else, however big the batch. Every batch has
- * exactly one encoding, and whatever else is read ends in a {@link MalformedBytesException}: an unknown tag too, as a
- * member must never guess what a newer release meant. So a batch of some level may be proposed only when every member reads
- * that level.
+ * A message's slot is its zero-based index within the batch, in command order. The table of end offsets gives
+ * constant-time access by slot. The encoding is canonical, and any other input causes a
+ * {@link MalformedBytesException}. That includes unknown tags, because a member must never guess what a newer release
+ * meant. A batch may therefore be proposed only when every member supports its level.
  */
 public final class CommandCodec {
-    /** The level of the first release. */
+    /** The format level of the first release. */
     public static final int FIRST_LEVEL = 1;
 
-    /** The level of the second release. It may have written lower ones than that: see {@link InterimLevels}. */
+    /** The format level of the second release, which may also have written lower levels: see {@link InterimLevels}. */
     public static final int SECOND_LEVEL = 5;
 
-    /** The level of the release that comes next. All that is new in it is of this level. */
+    /** The format level of the third release. Everything new in that release uses this level. */
     public static final int THIRD_LEVEL = 6;
 
-    /** The newest level that this release reads: that of its newest command, setting or rule. */
+    /** The newest level that this release supports: that of its newest command, setting or rule. */
     public static final int LEVEL = Stream.concat(
                     Stream.of(CommandTag.values()).map(tag -> tag.level),
                     Stream.of(Setting.values()).map(Setting::level))
@@ -54,20 +53,20 @@ public final class CommandCodec {
 
     public static final int MAX_COMMANDS = 65_536;
 
-    /** Of a command with more messages than this, the messages stay encoded when it is read. */
+    /** The messages of a command with more than this many stay encoded when the command is decoded. */
     static final int FEW = 64;
 
-    /** The size of the largest batch. */
+    /** The maximum size of an encoded batch. */
     public static final int MAX_BATCH_BYTES = 64 << 20;
 
-    /** A batch is never longer than this and the sum of {@link #encodedSize(Command)} of its commands. */
+    /** An upper bound on a batch's size beyond the sum of {@link #encodedSize(Command)} over its commands. */
     public static final int MAX_BATCH_OVERHEAD = 1 + 16 + 10 + 10 + 5 + 5;
 
     private static final String WHAT = "command batch";
 
     private CommandCodec() {}
 
-    /** The lowest level that a batch of these commands may have. */
+    /** Returns the lowest level that a batch of these commands requires. */
     public static int level(List<Command> commands) {
         int highest = FIRST_LEVEL;
         for (Command command : commands) {
@@ -97,14 +96,14 @@ public final class CommandCodec {
         return out.toByteArray();
     }
 
-    /** The length of what {@link #encode} returns. */
+    /** Returns the length of the array that {@link #encode} would return. */
     public static int encodedSize(CommandBatch batch) {
         return Math.toIntExact(size(batch));
     }
 
     /**
-     * The most bytes that this command adds to a batch. For a command that is too large for any batch, it is just a
-     * number above {@link #MAX_BATCH_BYTES}.
+     * Returns an upper bound on the bytes that the command adds to a batch. If the command is too large for any batch,
+     * returns some value above {@link #MAX_BATCH_BYTES}.
      */
     public static int encodedSize(Command command) {
         return Math.toIntExact(sizeWithName(command) + bodiesSize(command));
@@ -130,7 +129,7 @@ public final class CommandCodec {
         return new CommandBatch(level, node, epoch, serial, commands);
     }
 
-    /** The message in that slot of an encoded batch, as {@link MessageCodec} reads it. Reads nothing else. */
+    /** Extracts the encoded message (see {@link MessageCodec}) in a slot, without decoding the rest of the batch. */
     public static byte[] message(byte[] batch, int slot) {
         WireReader in = open(batch);
         in.skip(16);
@@ -139,7 +138,7 @@ public final class CommandCodec {
         return new Bodies(in, batch).at(slot, in);
     }
 
-    /** How many slots an encoded batch has. */
+    /** Returns the number of slots in an encoded batch. */
     public static int messageCount(byte[] batch) {
         WireReader in = open(batch);
         in.skip(16);
@@ -174,11 +173,11 @@ public final class CommandCodec {
         return queue;
     }
 
-    /** Reads a command within another one: without the name of its queue. */
+    /** Reads a nested command, which has no queue name of its own. */
     static Command readCommand(String queue, int level, WireReader in, Bodies bodies) {
         CommandTag tag = CommandTag.read(in, level);
-        if (tag == CommandTag.OF_CLIENT) { // here, or a long row of them would take the whole stack
-            throw in.malformed("a command of a client within another one");
+        if (tag == CommandTag.OF_CLIENT) { // checked before reading, because deep nesting would overflow the stack
+            throw in.malformed("a nested client command");
         }
         return readCommand(tag, queue, level, in, bodies);
     }
@@ -191,14 +190,14 @@ public final class CommandCodec {
             throw in.malformed(e);
         }
         if (command.tag() != tag) {
-            throw in.malformed("a command of tag " + command.tag().number + " spelled with tag " + tag.number);
+            throw in.malformed("a command of tag " + command.tag().number + " encoded with tag " + tag.number);
         } else if (command.level() > level) {
             throw in.malformed("a command of level " + command.level() + " in a batch of level " + level);
         }
         return command;
     }
 
-    /** The uid of a queue. */
+    /** Reads a queue uid. */
     static long uid(WireReader in) {
         return in.getVarint(1, Long.MAX_VALUE, "queue uid");
     }
@@ -269,13 +268,13 @@ public final class CommandCodec {
         long size = 0;
         EncodedMessages encoded = command.encodedBodies();
         for (int i = 0; i < command.bodies() && size <= MAX_BATCH_BYTES; i++) {
-            // no further: messages may share texts, and the sum could overflow
+            // stops early: messages may share strings, and the sum could overflow
             size += 4L + (encoded == null ? MessageCodec.encodedSize(command.body(i)) : encoded.encodedSize(i));
         }
         return size;
     }
 
-    /** Adds up the sizes of numbers as varints. */
+    /** Sums the varint sizes of numbers. */
     private static final class Size implements LongConsumer {
         private int bytes;
 
@@ -286,7 +285,8 @@ public final class CommandCodec {
     }
 
     /**
-     * The messages of an encoded batch. The constructor starts at the table of ends, and leaves the reader behind it.
+     * The messages of an encoded batch. The constructor expects the reader at the table of end offsets and advances it
+     * past the table.
      */
     static final class Bodies {
         private final byte[] batch;
@@ -309,7 +309,7 @@ public final class CommandCodec {
             in.limit(start);
         }
 
-        /** How many messages the next command carries: at least one, and no more than are left. */
+        /** Reads the message count of the next command: at least one, and no more than remain. */
         int count(WireReader in) {
             return (int) in.getVarint(1, count - next, "number of messages of a command");
         }
@@ -324,12 +324,14 @@ public final class CommandCodec {
             return MessageCodec.read(new WireReader(WHAT, batch, start + from, start + nextStart));
         }
 
-        /** The next messages, which were all read once: any that is malformed ends in an exception here. */
+        /** Reads the next messages. Each is decoded once, so a malformed one fails here. */
         List<MessageBody> next(int messages, WireReader in) {
             return next(messages, in, (message, at) -> {});
         }
 
-        /** @param each receives each message once, and its place among these */
+        /**
+         * @param visitor called once per message, with its index among these messages
+         */
         List<MessageBody> next(int messages, WireReader in, ObjIntConsumer<MessageBody> each) {
             int first = next;
             List<MessageBody> few = new ArrayList<>();

@@ -4,8 +4,8 @@ import io.raftqueue.internal.queue.CommandCodec.Bodies;
 import io.raftqueue.internal.wire.WireReader;
 
 /**
- * The byte that identifies a command and its format. A new command takes the next number, which no other command ever
- * gets, and the newest level, or the next level if a release already reads that one.
+ * The byte that identifies a command and its format. A new command takes the next number, which is never reused, and
+ * the newest level, or the next level if the newest has already been released.
  */
 enum CommandTag {
     SEND(1, 1, (queue, in, bodies) -> new Command.Send(queue, bodies.next(in))),
@@ -16,7 +16,7 @@ enum CommandTag {
             5,
             1,
             (queue, in, bodies) ->
-                    new Command.Configure(queue, in.getNumber("most messages"), in.getNumber("most bytes"))),
+                    new Command.Configure(queue, in.getNumber("max messages"), in.getNumber("max bytes"))),
     DELETE_QUEUE(6, 1, (queue, in, bodies) -> new Command.DeleteQueue(queue)),
     PUT_BACK(7, 5, Command.PutBack::read),
     TAKE_BYTES(8, 5, Command.Take::readWithBytes),
@@ -38,8 +38,8 @@ enum CommandTag {
     OF_CLIENT(24, 6, ClientCommand::read);
 
     /**
-     * Reads what {@link Command#numbers} and {@link Command#queues} gave. It need not check what the command checks
-     * itself.
+     * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the
+     * command's own validation.
      */
     interface Reader {
         Command read(String queue, WireReader in, Bodies bodies);
@@ -51,17 +51,17 @@ enum CommandTag {
         for (int i = 0; i < BY_NUMBER.length; i++) {
             if (BY_NUMBER[i].number != i + 1) {
                 throw new IllegalStateException(
-                        "tags stand in the order of their numbers, without gaps: not so " + BY_NUMBER[i]);
+                        "tags must be declared in numeric order without gaps; out of place: " + BY_NUMBER[i]);
             }
         }
     }
 
     final int number;
 
-    /** The level of the first release that reads it. Batches with it have at least that level. */
+    /** The lowest format level that supports this tag, and so the minimum level of a batch that contains it. */
     final int level;
 
-    @SuppressWarnings("ImmutableEnumChecker") // all are static methods
+    @SuppressWarnings("ImmutableEnumChecker") // all readers are stateless
     final Reader reader;
 
     CommandTag(int number, int level, Reader reader) {

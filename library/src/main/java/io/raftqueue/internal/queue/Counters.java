@@ -4,8 +4,8 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 
 /**
- * What happened to the messages of one queue since it was created, as {@link QueueFigures} shows it. Only
- * {@link #taken}, {@link #purged} and {@link #refused} are kept at level 1.
+ * Cumulative message counts of one queue since its creation, as reported by {@link ReplicatedQueueStats}. Only
+ * {@link #taken}, {@link #purged} and {@link #refused} are stored at level 1.
  */
 final class Counters {
     long taken;
@@ -17,7 +17,7 @@ final class Counters {
     long setAside;
     long expired;
 
-    /** How many messages have left the queue. */
+    /** Returns the number of messages removed from the queue. */
     long gone() {
         return taken + acked + purged + expired;
     }
@@ -36,7 +36,9 @@ final class Counters {
         out.putVarint(expired);
     }
 
-    /** @param firstId the first id of the queue's range: fewer messages than that were taken */
+    /**
+     * @param firstId the first id of the queue's range, an exclusive upper bound on the number of messages taken
+     */
     static Counters read(WireReader in, long firstId) {
         var counters = new Counters();
         counters.taken = in.getVarint(0, firstId - 1, "taken");
@@ -49,7 +51,7 @@ final class Counters {
         putBack = in.getVarint(0, Long.MAX_VALUE, "put back");
         acked = in.getVarint(0, range.firstId() - 1, "acked");
         redelivered = in.getVarint(0, Long.MAX_VALUE, "redelivered");
-        setAside = in.getVarint(0, Long.MAX_VALUE, "set aside");
+        setAside = in.getVarint(0, Long.MAX_VALUE, "dead-lettered");
         expired = in.getVarint(0, range.nextId() - 1, "expired");
     }
 }

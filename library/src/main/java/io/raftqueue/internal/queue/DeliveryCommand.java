@@ -8,24 +8,24 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Commands for leases and dead letters. A leased message is delivered again unless it is acknowledged. */
+/** Commands for leases and dead letters. A leased message is redelivered unless it is acknowledged. */
 public sealed interface DeliveryCommand extends Command {
-    /** The most deliveries that one command may settle. */
+    /** The maximum number of deliveries that one command may settle. */
     int MOST = 1_000;
 
-    /** The most dead letters that one command changes. To change more, submit it again. */
+    /** The maximum number of dead letters that one command affects. Resubmit the command to process more. */
     int MOST_DEAD = 10_000;
 
     /**
-     * A command that settles deliveries. All of them are stale when their queue was deleted, even if it was created
-     * again.
+     * A command that settles deliveries. All of them are stale if their queue was deleted, even if it has been
+     * recreated.
      */
     sealed interface OfDeliveries extends DeliveryCommand permits Ack, Nack, Extend, SendingCommand.AckAndSend {
         long queueUid();
 
         List<Delivery> deliveries();
 
-        /** As {@link #apply}, in the queue that the deliveries came from. */
+        /** Applies the command to the queue that the deliveries came from. */
         Result settle(Queue queue, BatchContext batch);
 
         @Override
@@ -43,12 +43,12 @@ public sealed interface DeliveryCommand extends Command {
     /**
      * One delivery of a message.
      *
-     * @param entry the Raft index of the entry that leased the message: no other delivery of the message has it
+     * @param entry the Raft index of the entry that leased the message; unique among the message's deliveries
      */
     record Delivery(long id, long entry) {
         public Delivery {
             if (id < 1 || entry < 1) {
-                throw new IllegalArgumentException("no delivery has id " + id + " and entry " + entry);
+                throw new IllegalArgumentException("invalid delivery: id " + id + " and entry " + entry);
             }
         }
 
@@ -58,12 +58,12 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     /**
-     * Leases ready messages from the head: at least one if any is ready, up to {@code max}. Nobody else receives them
-     * until the lease ends.
+     * Leases up to {@code max} ready messages from the head, and at least one if any is ready. They are invisible to
+     * other consumers until the lease expires.
      *
-     * @param maxBytes payload bytes that the messages should not exceed together; 0 means no bound
-     * @param leaseMillis how long the lease lasts; 0: as the queue's setting says
-     * @param secret becomes the secret of receipts if the state has none yet; 0 if the sender knows that it has one
+     * @param maxBytes a soft limit on the total payload bytes; 0 for no limit
+     * @param leaseMillis the lease duration; 0 to use the queue's setting
+     * @param secret becomes the receipt secret if the state has none yet; 0 if the sender knows that it has one
      */
     record Lease(String queue, int max, long maxBytes, long leaseMillis, long secret) implements DeliveryCommand {
         public Lease {
@@ -106,7 +106,7 @@ public sealed interface DeliveryCommand extends Command {
         }
     }
 
-    /** Removes messages for good: they are processed. */
+    /** Permanently removes messages that have been processed. */
     record Ack(String queue, long queueUid, List<Delivery> deliveries) implements OfDeliveries {
         public Ack {
             deliveries = checked(queue, deliveries);
@@ -132,15 +132,13 @@ public sealed interface DeliveryCommand extends Command {
         }
     }
 
-    /** How a delivery ends without an ack. */
+    /** The ways to end a delivery without an ack. */
     enum Ending {
-        /**
-         * It failed: the message is delivered again after a delay, or becomes a dead letter after too many deliveries.
-         */
+        /** Processing failed: the message is redelivered after a delay, or dead-lettered after too many deliveries. */
         RETRY(1),
-        /** It was not begun: the message is ready at once, and the delivery does not count. */
+        /** Processing never started: the message is ready immediately, and the delivery is not counted. */
         RELEASE(2),
-        /** It was rejected: the message becomes a dead letter. */
+        /** The consumer rejected the message: it is dead-lettered. */
         REJECT(3);
 
         private final int number;
@@ -149,7 +147,7 @@ public sealed interface DeliveryCommand extends Command {
             this.number = number;
         }
 
-        /** Its number in the wire format. */
+        /** Returns the number used in the wire format. */
         int number() {
             return number;
         }
@@ -160,15 +158,15 @@ public sealed interface DeliveryCommand extends Command {
                     return ending;
                 }
             }
-            throw new IllegalArgumentException("no ending of a delivery has number " + number);
+            throw new IllegalArgumentException("unknown nack type " + number);
         }
     }
 
     /**
      * Ends deliveries without an ack.
      *
-     * @param delayMillis how long a {@link Ending#RETRY} waits; -1: as the queue's settings say
-     * @param error the text of the error, which is kept with the message; null if there is none
+     * @param delayMillis the delay before a {@link NackType#RETRY}; -1 to use the queue's settings
+     * @param error the error text to store with the message, or null
      */
     record Nack(
             String queue,
@@ -233,9 +231,9 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     /**
-     * Lets leases end {@code leaseMillis} from now, but never earlier than they would have ended.
+     * Extends leases to {@code leaseMillis} from now. Never shortens a lease.
      *
-     * @param leaseMillis -1: as the queue's setting says
+     * @param leaseMillis -1 to use the queue's setting
      */
     record Extend(String queue, long queueUid, List<Delivery> deliveries, long leaseMillis) implements OfDeliveries {
         public Extend {
@@ -274,9 +272,9 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     /**
-     * Makes dead letters ready again, in their old places. Their deliveries are counted from 0.
+     * Makes dead letters ready again at their original positions, and resets their delivery counts.
      *
-     * @param id of one dead letter; 0: the first {@code max}, up to {@link #MOST_DEAD}
+     * @param id the dead letter to requeue; 0 for the first {@code max}, up to {@link #MAX_DEAD_LETTERS}
      */
     record Requeue(String queue, long id, int max) implements DeliveryCommand {
         public Requeue {
@@ -310,7 +308,7 @@ public sealed interface DeliveryCommand extends Command {
     /**
      * Removes one message unless it is leased.
      *
-     * @param onlyDead whether it removes a dead letter only, not one that was requeued since
+     * @param onlyDead whether to remove the message only if it is still a dead letter, not if it has been requeued
      */
     record Delete(String queue, long id, boolean onlyDead) implements DeliveryCommand {
         public Delete {
@@ -343,7 +341,7 @@ public sealed interface DeliveryCommand extends Command {
         }
     }
 
-    /** Removes the first dead letters, up to {@link #MOST_DEAD}. */
+    /** Removes the first dead letters, up to {@link #MAX_DEAD_LETTERS}. */
     record PurgeDead(String queue) implements DeliveryCommand {
         @Override
         public CommandTag tag() {
@@ -357,7 +355,7 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     /**
-     * Writes bodies again that keep the log from deleting many others. It changes no message.
+     * Rewrites bodies that prevent the log from deleting many others. The messages are unchanged.
      *
      * @param rewritten at least one
      */
@@ -430,10 +428,10 @@ public sealed interface DeliveryCommand extends Command {
         }
     }
 
-    /** The body of a message, or of its error, and where the log had it. */
+    /** The body of a message or of its error text, with its previous log location. */
     record Rewritten(long id, long bodyQueue, long body, MessageBody content) {}
 
-    /** Does nothing itself, but its entry ends leases and delays whose time is over. */
+    /** A no-op whose entry advances the time, so that due leases and delays expire. */
     record PassTime(String queue) implements DeliveryCommand {
         @Override
         public CommandTag tag() {
@@ -448,8 +446,8 @@ public sealed interface DeliveryCommand extends Command {
 
     private static List<Delivery> checked(String queue, List<Delivery> deliveries) {
         if (deliveries.isEmpty() || deliveries.size() > MOST) {
-            throw new IllegalArgumentException(
-                    "a command in queue " + queue + " is about 1 to " + MOST + " deliveries, not " + deliveries.size());
+            throw new IllegalArgumentException("a command in queue " + queue + " must cover 1 to " + MOST
+                    + " deliveries, not " + deliveries.size());
         }
         return List.copyOf(deliveries);
     }

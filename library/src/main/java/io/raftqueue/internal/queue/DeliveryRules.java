@@ -10,19 +10,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of leases, delays and dead letters, for one batch.
+ * Applies the rules for leases, delays and dead letters within one batch.
  *
- * <p>A delivery is identified by its message and by the log entry that leased it. It can be settled once, also after
- * its lease has ended, until the message is leased again or becomes a dead letter. The same settlement may be repeated,
- * since its answer may have been lost.
+ * <p>A delivery is identified by its message and the log entry that leased it. It can be settled once, even after its
+ * lease has expired, until the message is leased again or dead-lettered. Settling is idempotent, because the response
+ * may be lost.
  */
 final class DeliveryRules {
-    /** The most expired messages that one entry removes from the heads of queues, to deliver those behind them. */
+    /** The maximum number of expired messages that one entry removes from queue heads to reach deliverable ones. */
     private static final int MOST_HEADS = 10_000;
 
     /**
-     * With so many dead letters in all queues, messages that take no heap while they wait are dropped when they expire,
-     * even if their queue keeps expired ones. There may be any number of them if it did not when they were sent.
+     * Once all queues together hold this many dead letters, untracked messages are dropped on expiry even if their
+     * queue keeps expired messages. There can be any number of them if that setting was off when they were sent.
      */
     private static final int MOST_KEPT = 100_000;
 
@@ -33,20 +33,20 @@ final class DeliveryRules {
     private final ChangeRuns runs;
     private final LongSupplier dead;
 
-    /** See {@link Rules.Limits#ending}. */
+    /** See {@link Rules.Limits#maxExpirations}. */
     private final int most;
 
-    /** How many messages {@link #pass} has changed; neighbours that it dropped together are one. */
+    /** The number of messages that {@link #processDue} has changed; a run dropped together counts as one. */
     private int ended;
 
-    /** How many messages at the head of their queues {@link #mayDeliver} removed. */
+    /** The number of expired messages that {@link #mayDeliver} has removed from queue heads. */
     private int expiredHeads;
 
     /**
-     * @param index of the entry
-     * @param time cluster time of the entry
+     * @param index the index of the entry
+     * @param time the cluster time of the entry
      * @param node the member that proposed the batch
-     * @param dead how many dead letters all queues have
+     * @param deadLetterCount supplies the number of dead letters in all queues
      */
     DeliveryRules(long index, long time, UUID node, LongSupplier uids, ChangeRuns runs, LongSupplier dead, int most) {
         this.index = index;
@@ -58,7 +58,7 @@ final class DeliveryRules {
         this.most = most;
     }
 
-    /** Ends the leases and delays whose time is over; false if there were none. */
+    /** Processes the leases, delays and TTLs that are due. Returns false if there were none. */
     boolean pass(Queue queue) {
         int before = ended;
         Tracked message = queue.tracked.nextDue(time);
@@ -86,8 +86,8 @@ final class DeliveryRules {
     }
 
     /**
-     * Whether messages may leave the queue now. First expires those at its head that {@link #pass} did not reach, or
-     * that were put back since.
+     * Whether the queue may deliver messages now. First expires messages at its head that {@link #processDue} did not
+     * reach or that have been returned since.
      */
     boolean mayDeliver(Queue queue) {
         if (queue.setting(Setting.PAUSED) == 1) {
@@ -132,12 +132,14 @@ final class DeliveryRules {
         return leased(queue, run, index, millis);
     }
 
-    /** Nothing was leased. */
+    /** Returns an empty lease result. */
     static Result.Leased none(long queueUid) {
         return new Result.Leased(queueUid, 0, 0, 0, 0, 0, 0, 0);
     }
 
-    /** @param run messages with consecutive ids and bodies, and equal numbers of deliveries */
+    /**
+     * @param run messages with consecutive ids and bodies, and equal delivery counts
+     */
     private static Result.Leased leased(Queue queue, List<Tracked> run, long entry, long millis) {
         if (run.isEmpty()) {
             return none(queue.uid());
@@ -147,7 +149,7 @@ final class DeliveryRules {
                 queue.uid(), head.id, run.size(), head.bodyQueue, head.body, head.deliveries, entry, millis);
     }
 
-    /** The first run of these deliveries that can still be settled. */
+    /** Returns the first run of these deliveries that can still be settled. */
     static Result.Leased open(Queue queue, Result.Leased leased) {
         List<Tracked> run = new ArrayList<>();
         for (long id = leased.firstId(); id < leased.firstId() + leased.count(); id++) {
@@ -189,14 +191,16 @@ final class DeliveryRules {
         });
     }
 
-    /** @param slot of the error in the batch, if there is one */
+    /**
+     * @param slot the batch slot of the error text, if any
+     */
     Result nack(Queue queue, DeliveryCommand.Nack nack, int slot) {
         return settle(nack.deliveries(), delivery -> {
             Tracked message = find(queue, delivery);
             if (message == null) {
                 return wasNacked(queue, delivery, nack.ending());
             }
-            // Also after the end of its lease, until it is delivered again.
+            // Allowed even after the lease has expired, until the message is redelivered.
             endDelivery(queue, message, nack, slot);
             return true;
         });
@@ -229,8 +233,8 @@ final class DeliveryRules {
     }
 
     /**
-     * Doubles with each delivery, and is up to a quarter shorter, so that messages that failed together are not
-     * delivered again together.
+     * Returns an exponential backoff with up to 25% of deterministic jitter subtracted, so that messages that failed
+     * together are not redelivered together.
      */
     private static long retryDelay(Queue queue, Tracked message) {
         long longest = queue.setting(Setting.MAX_RETRY_DELAY);
@@ -249,7 +253,8 @@ final class DeliveryRules {
             Tracked message = find(queue, delivery);
             boolean held = message != null && message.state == StoredState.LEASED;
             if (message == null || !(held || (queue.tracked.isAvailable(message) && !message.hasExpired(time)))) {
-                // Its lease has ended, and since then it expired, or another one of its group was leased.
+                // The lease has expired, and since then the message has expired or another in its group has been
+                // leased.
                 return false;
             }
             long until = held ? message.until : 0;
@@ -271,7 +276,7 @@ final class DeliveryRules {
         return new Result.Requeued(dead.size());
     }
 
-    /** A message was put back after a take. Its deliveries from before the take have ended. */
+    /** Invalidates the earlier deliveries of a message that was taken and then returned. */
     void cameBack(Tracked message) {
         if (message.deliveries > 0) {
             message.entry = index;
@@ -303,7 +308,9 @@ final class DeliveryRules {
         return new Result.Purged(dead.size());
     }
 
-    /** @param id the id of one dead letter, or 0 for the first ones */
+    /**
+     * @param id the id of one dead letter, or 0 for the first {@code max}
+     */
     private static List<Tracked> dead(Queue queue, long id, int max) {
         List<Tracked> dead = new ArrayList<>();
         for (Tracked message : queue.tracked.from(id, StoredState.DEAD)) {
@@ -325,13 +332,13 @@ final class DeliveryRules {
         return new Result.Settled(stale);
     }
 
-    /** The message, if this is its last delivery and can still be settled. */
+    /** Returns the message if this is its latest delivery and can still be settled, otherwise null. */
     static @Nullable Tracked find(Queue queue, Delivery delivery) {
         Tracked message = queue.tracked.find(delivery.id());
         return message != null && message.entry == delivery.entry() && !message.fenced ? message : null;
     }
 
-    /** Whether an earlier command did this already: its answer may have been lost. */
+    /** Whether an earlier command, whose response may have been lost, already applied this nack. */
     private static boolean wasNacked(Queue queue, Delivery delivery, Ending ending) {
         Tracked message = queue.tracked.find(delivery.id());
         return message != null

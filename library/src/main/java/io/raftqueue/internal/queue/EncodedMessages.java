@@ -10,14 +10,16 @@ import java.util.RandomAccess;
 import java.util.function.IntFunction;
 
 /**
- * The messages of one command in their encoded form. Each is decoded anew whenever it is asked for: as objects, messages
- * with many short headers take twenty times their bytes. Cannot be changed.
+ * An immutable list of one command's messages, kept in encoded form and decoded on each access. As objects, messages
+ * with many short headers would take twenty times their encoded size.
  */
 public final class EncodedMessages extends AbstractList<MessageBody> implements RandomAccess {
     private final int size;
     private final IntFunction<WireReader> readers;
 
-    /** @param readers gives a reader of the message at that position, and of nothing else */
+    /**
+     * @param readers returns a reader limited to the message at an index
+     */
     EncodedMessages(int size, IntFunction<WireReader> readers) {
         this.size = size;
         this.readers = readers;
@@ -33,7 +35,7 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         return MessageCodec.read(readers.apply(at));
     }
 
-    /** Whether it has neither headers nor a key, and so no group. */
+    /** Whether the message has no headers and no idempotency key, and therefore no group. */
     public boolean isBare(int at) {
         return MessageCodec.isBare(readers.apply(at));
     }
@@ -46,10 +48,10 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         return readers.apply(at).getRest();
     }
 
-    /** The same messages, each with its delay and its time to live. */
+    /** The messages together with their delays and TTLs. */
     static final class WithTimes extends AbstractList<Sending> implements RandomAccess {
         final EncodedMessages messages;
-        /** The delay of each message, and then its time to live. */
+        /** Pairs of delay and TTL, one pair per message. */
         private final long[] times;
 
         WithTimes(EncodedMessages messages, long[] times) {
@@ -101,7 +103,10 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
             return encoded.size();
         }
 
-        /** The command that sends all of them, at least one, to this queue. Add nothing afterwards. */
+        /**
+         * Builds the command that sends the collected messages, at least one, to the queue. Do not add messages
+         * afterwards.
+         */
         public Command to(String queue) {
             var messages = new EncodedMessages(encoded.size(), at -> new WireReader("message", encoded.get(at)));
             return plain

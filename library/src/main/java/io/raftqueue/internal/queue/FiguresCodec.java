@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The figures of a queue, and what is known of its messages, for programs that are no members. A client may be of another
- * release than its server: settings that it does not know are skipped.
+ * Encodes queue stats and message metadata for clients. A client may run a different release than the server, so
+ * unknown settings are skipped.
  */
 public final class FiguresCodec {
     private FiguresCodec() {}
 
     /**
-     * Writes the figures: string name, varints in the order of {@link QueueFigures} and {@link QueueFigures.Deliveries}, a
-     * flag; then the number of settings, each as number and value.
+     * Writes the stats: string name, varints in the order of {@link ReplicatedQueueStats} and
+     * {@link ReplicatedQueueStats.Deliveries}, a flag; then the number of settings, each as number and value.
      */
     public static void write(QueueFigures figures, WireWriter out) {
         QueueFigures.Deliveries deliveries = figures.deliveries();
@@ -66,7 +66,7 @@ public final class FiguresCodec {
                         in.getSmallNumber("blocked"),
                         in.getNumber("acked"),
                         in.getNumber("redelivered"),
-                        in.getNumber("set aside"),
+                        in.getNumber("dead-lettered"),
                         in.getNumber("expired"),
                         in.getFlag()),
                 settings(in));
@@ -84,7 +84,7 @@ public final class FiguresCodec {
         return QueueFigures.Settings.INITIAL.with(given);
     }
 
-    /** Writes what is known of a message, without its body: varints and flags in the order of {@link StoredMessage}. */
+    /** Writes a message's metadata, without its body: varints and flags in the order of {@link StoredMessage}. */
     public static void write(StoredMessage message, WireWriter out) {
         UUID holder = message.holder();
         out.putVarint(message.id())
@@ -110,7 +110,7 @@ public final class FiguresCodec {
                 StoredState.of(in.getByte()),
                 in.getFlag(),
                 in.getNumber("end of a lease or delay"),
-                in.getNumber("end of a life"),
+                in.getNumber("expiry time"),
                 in.getSmallNumber("number of deliveries"),
                 in.getFlag() ? in.getUuid() : null,
                 in.getNumber("queue of an error"),

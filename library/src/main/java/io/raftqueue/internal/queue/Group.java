@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of one group, without dead letters. At most one of them is available at a time. */
+/** The messages of one group, excluding dead letters. At most one of them is available at a time. */
 final class Group {
     private final TreeMap<Long, Tracked> living = new TreeMap<>();
     private int leased;
@@ -16,8 +16,8 @@ final class Group {
     Tracked ready;
 
     /**
-     * A hash of the group's name for {@link Tracked#group}, 0 for none. Two groups with the same hash would only wait
-     * for each other.
+     * Returns the hash of a group name for {@link TrackedMessage#group}, or 0 for no group. A collision is harmless:
+     * the two groups would merely wait for each other.
      */
     static long mark(@Nullable String name) {
         return name == null
@@ -41,7 +41,7 @@ final class Group {
         return living.isEmpty();
     }
 
-    /** The oldest message, unless it is delayed or any message of the group is leased. */
+    /** Returns the oldest message, or null if it is delayed or any message in the group is leased. */
     @Nullable
     Tracked next() {
         Map.Entry<Long, Tracked> first = living.firstEntry();

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** A set of ids, kept as runs: consecutive ids take as much memory and time as one. */
+/** A run-length encoded set of ids: consecutive ids cost as much memory and time as one. */
 final class IdRuns {
-    /** For the first id of each run, the id behind its last one. No two runs touch. */
+    /** Maps the first id of each run to its exclusive end. Runs are never adjacent. */
     private final TreeMap<Long, Long> ends = new TreeMap<>();
 
     private long count;
@@ -25,7 +25,7 @@ final class IdRuns {
         return ends.firstKey();
     }
 
-    /** How many ids in the set are smaller than this one. */
+    /** Returns the number of ids in the set that are smaller than {@code id}. */
     long before(long id) {
         long before = 0;
         for (Map.Entry<Long, Long> run : ends.headMap(id).entrySet()) {
@@ -34,19 +34,19 @@ final class IdRuns {
         return before;
     }
 
-    /** The first id from this one on that is not in the set. */
+    /** Returns the smallest id at or after {@code id} that is not in the set. */
     long passed(long id) {
         Map.Entry<Long, Long> run = ends.floorEntry(id);
         return run == null ? id : Math.max(id, run.getValue());
     }
 
-    /** The first id in the set from this one on; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the smallest id at or after {@code id} that is in the set, or {@link Long#MAX_VALUE}. */
     long next(long id) {
         Long run = ends.ceilingKey(id);
         return passed(id) > id ? id : run == null ? Long.MAX_VALUE : run;
     }
 
-    /** Adds {@code number} ids from this one on, none of which may be in the set. */
+    /** Adds {@code number} consecutive ids starting at {@code id}. None may be in the set already. */
     void add(long id, long number) {
         Map.Entry<Long, Long> before = ends.lowerEntry(id);
         Long behind = ends.remove(id + number);
@@ -64,12 +64,15 @@ final class IdRuns {
         return length;
     }
 
-    /** For the first id of each run, the id behind its last one, in order. */
+    /** Returns the runs in order, each as its first id and its exclusive end. */
     Set<Map.Entry<Long, Long>> runs() {
         return ends.entrySet();
     }
 
-    /** varint how many runs, each: varint distance from the one before, or from the id {@code before}; varint length less 1. */
+    /**
+     * Writes a varint run count, then for each run: varint distance from the previous run (or from the id
+     * {@code before}); varint length minus 1.
+     */
     void writeRuns(WireWriter out, long before) {
         out.putVarint(ends.size());
         long previous = before;
@@ -80,7 +83,7 @@ final class IdRuns {
         }
     }
 
-    /** Reads what {@link #writeRuns} wrote into this set, which must be empty: ids before {@code end}. */
+    /** Reads the output of {@link #writeRuns} into this empty set. All ids must be below {@code end}. */
     void readRuns(WireReader in, long before, long end) {
         int runs = in.getCount(0, Integer.MAX_VALUE, 2, "number of runs of ids");
         long previous = before;
@@ -88,14 +91,14 @@ final class IdRuns {
             long from = previous + in.getVarint(1, Math.max(1, end - previous), "distance of a run of ids");
             long length = 1 + in.getVarint(0, Math.max(0, end - from), "length of a run of ids");
             if (from + length > end) {
-                throw in.malformed("ids up to " + (from + length - 1) + ", behind the last one");
+                throw in.malformed("ids up to " + (from + length - 1) + ", beyond the last one");
             }
             add(from, length);
             previous = from + length;
         }
     }
 
-    /** Writes the distance of each id from the one before, less 1. Takes a byte for each id: used before level 6. */
+    /** Writes each id as its distance from the previous one, minus 1. Takes a byte per id; used before level 6. */
     void write(WireWriter out, long before) {
         long previous = before;
         for (Map.Entry<Long, Long> run : ends.entrySet()) {

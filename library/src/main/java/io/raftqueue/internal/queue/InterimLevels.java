@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads what a snapshot of level 2 or 3 has in another form than one of level 5.
+ * Reads the parts of a level 2 or 3 snapshot whose format differs from level 5.
  *
- * <p>No release begins these levels by itself: the second one went from 1 to 5. But it gave a batch the level of its
- * commands if another member joined between their submission and the batch, since nothing is known of the level of a member
- * that has just joined. Until the next batch, the state had that level. The rules of level 5 now hold for such batches,
+ * <p>No release enters these levels deliberately: the second release went from 1 to 5. But it gave a batch the level of
+ * its commands if a member joined between their submission and the creation of the batch, because the level of a new
+ * member is unknown. The state then had that level until the next batch. The rules of level 5 now apply to such batches
  * too.
  */
 final class InterimLevels {
@@ -24,14 +24,14 @@ final class InterimLevels {
         this.settled = settled;
     }
 
-    /** Whether a snapshot or a batch of this level is of such a moment. */
+    /** Whether this is one of the interim levels. */
     static boolean has(int level) {
         return level > CommandCodec.FIRST_LEVEL && level < CommandCodec.SECOND_LEVEL;
     }
 
     /**
-     * varint number of acks with sends, each: varint queue uid, id, entry, 8 bytes of the sends, varint count, ids; at
-     * level 3: varint time.
+     * Reads a varint count of acks with sends, then for each: varint queue uid, id, entry; an 8-byte fingerprint of the
+     * sends; varint count, ids; at level 3, varint time.
      */
     void readAcks(WireReader in, int level) {
         int count = in.getCount(0, Integer.MAX_VALUE, 13, "number of acks with sends");
@@ -52,16 +52,22 @@ final class InterimLevels {
         }
     }
 
-    /** varint newest delivery of a queue that is forgotten, varint number of settled ones, each: varint id, signed entry. */
+    /**
+     * Reads the queue's newest evicted delivery as a varint, and a varint count of settled deliveries, each: varint id,
+     * signed entry.
+     */
     void readSettled(WireReader in, long queue) {
-        settled.begin(queue, in.getNumber("newest delivery that is forgotten"));
+        settled.begin(queue, in.getNumber("newest evicted delivery"));
         int count = in.getCount(0, MOST_SETTLED, 2, "number of settled deliveries");
         for (int i = 0; i < count; i++) {
             settled.add(queue, in.getVarint(1, Long.MAX_VALUE, "id"), in.getSigned(), 0, List.of());
         }
     }
 
-    /** All queues were read: what an ack sent is newer than that it settled its delivery. */
+    /**
+     * Adds the acks with sends. Called after all queues are read, so that these records supersede the plain ones for
+     * the same deliveries.
+     */
     void end() {
         acks.forEach(ack -> settled.add(ack.queue(), ack.id(), ack.entry(), ack.mark(), ack.sent()));
     }

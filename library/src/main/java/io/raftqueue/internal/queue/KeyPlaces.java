@@ -4,36 +4,36 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The memory for keys, 40 bytes each. All queues share it, so that each can use what another one frees. */
+/** An arena of 40-byte slots for idempotency keys. All queues share it, so that each can reuse what another frees. */
 final class KeyPlaces {
-    // The fields of each place: first the two halves of the key's mark.
+    // The fields of a slot, starting with the two halves of the key's hash.
     static final int HIGH = 0;
     static final int LOW = 1;
 
-    /** The id of the message; at a free place, the next free place. */
+    /** The message id; in a free slot, the next free slot. */
     static final int ID = 2;
 
-    /** The mark of the content. */
+    /** The fingerprint of the content. */
     static final int CONTENT = 3;
 
     static final int TIME = 4;
 
     private static final int FIELDS = 5;
 
-    /** This place holds the mark for which a table searches. */
+    /** A scratch slot that holds the hash being searched for. */
     static final int WANTED = 0;
 
     private static final int PIECE = 1_024;
 
     final List<long[]> pieces = new ArrayList<>(List.of(new long[PIECE * FIELDS]));
 
-    /** Places from here on were never used. */
+    /** The first slot that has never been used. */
     private int unused = WANTED + 1;
 
-    /** The first free place, {@link #WANTED} if there is none. */
+    /** The head of the free list, or {@link #SEARCH_SLOT} if it is empty. */
     private int free = WANTED;
 
-    /** The places of dropped tables, which are free, too. */
+    /** The slots of dropped tables, which are also free. */
     private final ArrayDeque<SortedPlaces> dropped = new ArrayDeque<>();
 
     long get(int place, int field) {
@@ -44,13 +44,13 @@ final class KeyPlaces {
         pieces.get(place / PIECE)[place % PIECE * FIELDS + field] = value;
     }
 
-    /** Compares as UUIDs do. */
+    /** Compares the hashes in two slots, in {@code UUID} order. */
     int compareMarks(int place, int other) {
         int first = Long.compare(get(place, HIGH), get(other, HIGH));
         return first != 0 ? first : Long.compare(get(place, LOW), get(other, LOW));
     }
 
-    /** Returns a free place. */
+    /** Allocates a slot. */
     int take() {
         if (free != WANTED) {
             int place = free;
@@ -76,7 +76,7 @@ final class KeyPlaces {
         free = place;
     }
 
-    /** No place is taken any more: gives their memory back. */
+    /** Releases the memory. Call it only when no slot is in use. */
     void clear() {
         pieces.subList(1, pieces.size()).clear();
         unused = WANTED + 1;
@@ -84,7 +84,7 @@ final class KeyPlaces {
         dropped.clear();
     }
 
-    /** Frees all of these places. The caller must not use them any more. */
+    /** Frees all of these slots. The caller must not use them afterwards. */
     void free(SortedPlaces places) {
         if (!places.isEmpty()) {
             dropped.add(places);

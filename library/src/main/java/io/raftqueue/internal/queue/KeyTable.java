@@ -4,17 +4,20 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.UUID;
 
-/** Sends by the marks of their keys, and by time. */
+/** A table of idempotency keys, indexed by key hash and by time. */
 final class KeyTable {
     private final KeyPlaces places;
     final SortedPlaces byMark;
 
-    /** Sorted by time, and those of one time by mark. */
+    /** Sorted by time, then by hash. */
     final SortedPlaces byTime;
 
     private int size;
 
-    /** Keys up to this time stay over, however long the window becomes. The first ones may have been sent at time 0. */
+    /**
+     * Keys with a time up to this one stay expired, even if the window grows. Starts at -1 because a key may have time
+     * 0.
+     */
     long over = -1;
 
     KeyTable(KeyPlaces places) {
@@ -30,7 +33,7 @@ final class KeyTable {
         return size;
     }
 
-    /** The place of this mark, or -1. */
+    /** Returns the slot with this hash, or -1. */
     int find(UUID mark) {
         write(KeyPlaces.WANTED, mark);
         return byMark.find(KeyPlaces.WANTED);
@@ -41,7 +44,7 @@ final class KeyTable {
         places.set(place, KeyPlaces.LOW, mark.getLeastSignificantBits());
     }
 
-    /** Adds a mark that is not there. */
+    /** Adds a hash that is not in the table. */
     void add(UUID mark, long id, long content, long time) {
         int place = places.take();
         write(place, mark);
@@ -53,7 +56,7 @@ final class KeyTable {
         size++;
     }
 
-    /** The place with the smallest time. The table must not be empty. */
+    /** Returns the slot with the earliest time. The table must not be empty. */
     int first() {
         return byTime.first();
     }
@@ -65,7 +68,7 @@ final class KeyTable {
         size--;
     }
 
-    /** Frees all places; the table is not used any more. */
+    /** Frees all slots. The table must not be used afterwards. */
     void drop() {
         places.free(byMark);
     }
@@ -81,7 +84,9 @@ final class KeyTable {
         });
     }
 
-    /** @param least the smallest number that is allowed */
+    /**
+     * @param minCount the minimum number of keys allowed
+     */
     static KeyTable read(WireReader in, KeyPlaces places, int least, int most) {
         KeyTable table = new KeyTable(places);
         int count = in.getCount(least, most, 26, "number of keys");

@@ -9,39 +9,42 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of sends to all queues. Within the window of its queue, the same key means the same message. No key is
- * forgotten early: when there are too many, new ones are refused.
+ * The idempotency keys of all queues. Within a queue's deduplication window, the same key means the same message. Keys
+ * are never evicted early: when there are too many, new ones are rejected.
  */
 final class Keys {
-    /** They take 64 MiB. */
+    /** The maximum number of keys, which take 64 MiB. */
     static final int MOST = 1_200_000;
 
     /**
-     * A send with a key.
+     * A send with an idempotency key.
      *
-     * @param mark a hash of its content
+     * @param fingerprint a hash of its content
      */
     record Sent(long id, long mark) {}
 
     private final Queues queues;
     final KeyPlaces places = new KeyPlaces();
 
-    /** Keys from a moment at level 2: each has the end of its window, even if its queue is deleted. */
+    /**
+     * Keys written at interim level 2. Each stores the end of its window and lasts until then, even if its queue is
+     * deleted.
+     */
     private KeyTable untilTheirEnd = new KeyTable(places);
 
-    /** The other keys by the uid of their queue, with the time of their send. No table is empty. */
+    /** All other keys, by queue uid, each with its send time. No table is empty. */
     final TreeMap<Long, KeyTable> byQueue = new TreeMap<>();
 
     private int size;
 
-    /** No window is over before that time. Not part of the state: it only saves a search. */
+    /** No key expires before this time. Not part of the replicated state: it only avoids a scan. */
     long noneOverBefore;
 
     Keys(Queues queues) {
         this.queues = queues;
     }
 
-    /** 128 bits tell the keys of all queues apart. */
+    /** Hashes queue and key to 128 bits, enough to distinguish the keys of all queues. */
     private static UUID mark(Queue queue, String key) {
         return UUID.nameUUIDFromBytes((queue.uid() + " " + key).getBytes(StandardCharsets.UTF_8));
     }
@@ -50,7 +53,7 @@ final class Keys {
         return size;
     }
 
-    /** The send with this key, if its window is not over. */
+    /** Returns the send with this key, or null if there is none within the window. */
     @Nullable
     Sent find(Queue queue, String key, long time) {
         UUID mark = mark(queue, key);
@@ -59,7 +62,9 @@ final class Keys {
         return sent != null ? sent : find(untilTheirEnd, mark, time);
     }
 
-    /** @param over keys with a time up to this one are forgotten */
+    /**
+     * @param expiredUpTo keys with a time up to this one are ignored
+     */
     private @Nullable Sent find(KeyTable table, UUID mark, long over) {
         int place = table.find(mark);
         return place < 0 || places.get(place, KeyPlaces.TIME) <= over
@@ -67,23 +72,23 @@ final class Keys {
                 : new Sent(places.get(place, KeyPlaces.ID), places.get(place, KeyPlaces.CONTENT));
     }
 
-    /** The windows of keys up to this time are over. */
+    /** Returns the time up to which keys have expired. */
     private static long over(KeyTable table, long window, long time) {
         return Math.max(table.over, time - window);
     }
 
-    /** Forgets keys whose windows are over, even when no new ones come: otherwise each snapshot would have them. */
+    /** Evicts expired keys even when no new ones arrive; otherwise every snapshot would contain them. */
     void pass(long time) {
         forget(queues.rules().limits().keysLeaving(), time);
     }
 
-    /** Whether there is room for {@code more} keys. */
+    /** Whether there is capacity for {@code more} keys, after evicting expired ones as needed. */
     boolean hasRoomFor(int more, long time) {
         forget(size + more - MOST, time);
         return size + more <= MOST;
     }
 
-    /** Forgets up to {@code most} keys whose windows are over. */
+    /** Evicts up to {@code limit} expired keys. */
     private void forget(int most, long time) {
         if (most <= 0 || time < noneOverBefore) {
             return;
@@ -122,9 +127,9 @@ final class Keys {
     }
 
     /**
-     * Adds a key that {@link #find} does not find. It may still be there, with a window that is over.
+     * Adds a key that {@link #find} does not find. It replaces an expired entry that has not been evicted yet.
      *
-     * @param content see {@link MessageBody#mark}
+     * @param content see {@link MessageBody#fingerprint}
      */
     void add(Queue queue, String key, long content, long id, long time) {
         long until = time + queue.setting(Setting.DEDUPLICATION_WINDOW);
@@ -140,16 +145,16 @@ final class Keys {
         noneOverBefore = Math.min(noneOverBefore, until);
     }
 
-    /** The window of a queue may have become shorter or longer. */
+    /** Called when a queue's deduplication window may have changed. */
     void windowChanged(Queue queue, long before, long time) {
         KeyTable table = byQueue.get(queue.uid());
         if (table != null && queues.rules().keysEndOnce()) {
-            table.over = over(table, Math.max(1, before), time); // keys that are sent now begin a new window
+            table.over = over(table, Math.max(1, before), time); // keys sent at this instant use the new window
         }
         noneOverBefore = 0;
     }
 
-    /** The queue is deleted. */
+    /** Removes the keys of a deleted queue. */
     void drop(Queue queue) {
         KeyTable table = byQueue.remove(queue.uid());
         if (table != null) {
@@ -170,7 +175,9 @@ final class Keys {
         }
     }
 
-    /** @param version of the snapshot */
+    /**
+     * @param version the snapshot version
+     */
     static Keys read(WireReader in, Queues queues, int version) {
         Keys keys = new Keys(queues);
         keys.untilTheirEnd = KeyTable.read(in, keys.places, 0, MOST);
@@ -180,7 +187,8 @@ final class Keys {
         for (int i = 0; i < count; i++) {
             long uid = in.getVarint(previous + 1, Long.MAX_VALUE, "queue uid");
             KeyTable table = KeyTable.read(in, keys.places, 1, MOST - keys.size);
-            table.over = version >= CommandCodec.THIRD_LEVEL ? in.getNumber("time up to which keys are over") - 1 : -1;
+            table.over =
+                    version >= CommandCodec.THIRD_LEVEL ? in.getNumber("time up to which keys have expired") - 1 : -1;
             keys.byQueue.put(uid, table);
             keys.size += table.size();
             previous = uid;

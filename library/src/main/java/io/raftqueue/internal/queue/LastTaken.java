@@ -10,40 +10,39 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the last taken messages had, besides their bodies: whoever puts one back finds it as it was. One that is put back
- * later has lost its old deliveries and times. All queues share one of these, so that queues without messages take no
- * memory, however many there are.
+ * Remembers the delivery counts and expiry times of recently taken messages, so that they can be restored if a message
+ * is returned. A message returned after its record was evicted loses them. All queues share one instance, so empty
+ * queues use no memory, however many there are.
  *
- * <p>When there are too many, a queue with more than {@link #MOST_OF_QUEUE} forgets its own oldest, so that a busy queue
- * takes nothing from others. One with fewer takes the place of the oldest of the queue from which nobody has taken for the
- * longest time.
+ * <p>At capacity, a queue with more than {@link #PER_QUEUE_SHARE} records evicts its own oldest, so that a busy queue
+ * cannot crowd out others. A queue with fewer evicts the oldest record of the least recently used queue.
  */
 final class LastTaken {
-    /** As many as several of the largest takes have: so many of a queue are known if few others are busy. */
+    /** Enough for several maximum-size takes. A queue keeps at least this many records if few other queues are busy. */
     static final int MOST_OF_QUEUE = 5_000;
 
     /**
-     * @param deliveries how often it was delivered before it was taken
-     * @param expires as {@link Tracked#expires}
-     * @param timeToLive as {@link Tracked#timeToLive}
+     * @param deliveries the delivery count before the take
+     * @param expires see {@link TrackedMessage#expires}
+     * @param timeToLive see {@link TrackedMessage#timeToLive}
      */
     private record Known(int deliveries, long expires, long timeToLive) {}
 
-    /** Neighbours of which the same is known; only one before level 6. */
+    /** Consecutive messages with equal metadata; always a single message before level 6. */
     private record Run(long count, Known what) {}
 
     /**
-     * By the uid of their queue, the last used one last; then by the first id, in the order in which they were taken, and
-     * from level 6 on in the order of the ids. No queue has none.
+     * By queue uid, least recently used first; then by first id, in take order before level 6 and in id order from
+     * level 6 on. No inner map is empty.
      */
     private final LinkedHashMap<Long, Map<Long, Run>> known = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** Whether neighbours are joined, from level 6 on. */
+    /** Whether consecutive messages are merged into runs, as they are from level 6 on. */
     private final boolean inRuns;
 
     private final int most;
 
-    /** How many runs there are. */
+    /** The number of runs. */
     private int size;
 
     LastTaken(Rules rules) {
@@ -51,7 +50,7 @@ final class LastTaken {
         this.most = rules.limits().taken();
     }
 
-    /** The same by the rules of another level. */
+    /** Returns these records converted to the rules of another level. */
     LastTaken by(Rules rules) {
         if (rules.countsInRuns() == inRuns) {
             return this;
@@ -71,7 +70,7 @@ final class LastTaken {
         }
     }
 
-    /** Messages of a range were taken that may have a time to live. */
+    /** Records messages taken from a range, which may have a TTL. */
     void taken(long queue, long firstId, int count, LongUnaryOperator expires) {
         for (long id = firstId + Math.max(0, count - most); id < firstId + count; id++) {
             long end = expires.applyAsLong(id);
@@ -120,12 +119,12 @@ final class LastTaken {
         size += ofQueue.put(id, run) == null ? 1 : 0;
     }
 
-    /** The last run that begins before this id; null if there is none, or before level 6. */
+    /** Returns the last run that starts before this id; null if there is none, and always before level 6. */
     private static Map.@Nullable Entry<Long, Run> runBefore(Map<Long, Run> ofQueue, long id) {
         return ofQueue instanceof TreeMap<Long, Run> runs ? runs.lowerEntry(id) : null;
     }
 
-    /** Removes what is known of one message, and returns it; null if nothing is. */
+    /** Removes and returns the metadata of one message, or returns null. */
     private @Nullable Known remove(Map<Long, Run> ofQueue, long id) {
         Map.Entry<Long, Run> entry = runBefore(ofQueue, id + 1);
         long from = entry == null ? id : entry.getKey();
@@ -144,7 +143,7 @@ final class LastTaken {
         return run.what();
     }
 
-    /** Restores what the message had when it was taken. */
+    /** Restores the metadata that the message had when it was taken. */
     void cameBack(long queue, Tracked message) {
         Map<Long, Run> ofQueue = known.get(queue);
         Known before = ofQueue == null ? null : remove(ofQueue, message.id);
@@ -158,15 +157,15 @@ final class LastTaken {
         }
     }
 
-    /** No message that was taken from this queue until now can come back. */
+    /** Discards a queue's records, once none of the messages taken so far can be returned. */
     void drop(long queue) {
         Map<Long, Run> ofQueue = known.remove(queue);
         size -= ofQueue == null ? 0 : ofQueue.size();
     }
 
     /**
-     * varint how many, each: varint uid of its queue, id, from level 6 on length less 1, deliveries, expires, time to live
-     * plus 1. Those of a queue stand together.
+     * Writes a varint count, then for each: varint queue uid, id, length minus 1 (from level 6 on), deliveries,
+     * expires, TTL plus 1. The records of a queue are contiguous.
      */
     void write(WireWriter out) {
         out.putVarint(size);
@@ -182,7 +181,9 @@ final class LastTaken {
         }));
     }
 
-    /** @param ofQueue at {@link InterimLevels}, the uid of their queue, which is not written; else 0 */
+    /**
+     * @param ofQueue the queue uid at {@link InterimLevels}, where it is not written; otherwise 0
+     */
     void read(WireReader in, long ofQueue) {
         int count = in.getCount(0, most, 4, "number of messages that were taken");
         long queue = ofQueue;
@@ -194,7 +195,7 @@ final class LastTaken {
             long more = inRuns ? in.getVarint(0, Long.MAX_VALUE - id, "length of a run") : 0;
             Known what = new Known(
                     (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries"),
-                    in.getVarint(0, Long.MAX_VALUE, "end of a message"),
+                    in.getVarint(0, Long.MAX_VALUE, "expiry time"),
                     in.getVarint(0, Setting.TIME_TO_LIVE.max() + 1, "time to live") - 1);
             boolean apart = queue != previous && known.containsKey(queue);
             boolean disordered = inRuns && queue == previous && id < end;
@@ -207,7 +208,8 @@ final class LastTaken {
             }
             end = id + more + 1;
             if (apart || disordered || (ofQueue == 0 && size == i)) {
-                throw in.malformed("message " + id + " was taken twice, or stands apart from others of its queue");
+                throw in.malformed(
+                        "message " + id + " was taken twice, or is separated from the other records of its queue");
             }
         }
     }

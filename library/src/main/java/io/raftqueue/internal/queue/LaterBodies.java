@@ -5,11 +5,11 @@ import io.raftqueue.internal.wire.WireWriter;
 import java.util.function.LongSupplier;
 
 /**
- * Bodies of one queue that came later than their messages: those of messages that were put back, texts of failures, and
- * bodies that were written again. The log has them under their own uid, numbered from 1.
+ * The bodies of one queue that were written after the original send: returned messages, error texts and rewritten
+ * bodies. The log stores them under a separate uid, numbered from 1.
  */
 final class LaterBodies {
-    /** Its uid is 0 until there is a body. */
+    /** Its uid is 0 until the first body is added. */
     private BodyQueue bodies;
 
     private long next;
@@ -31,12 +31,12 @@ final class LaterBodies {
         return bodies;
     }
 
-    /** The number of the next one. */
+    /** Returns the number of the next body. */
     long next() {
         return next;
     }
 
-    /** Adds the body in that slot of the batch being applied, and returns its number. */
+    /** Adds the body in the given slot of the current batch, and returns its number. */
     long add(int slot, LongSupplier uids, ChangeRuns runs) {
         if (uid() == 0) {
             bodies = new BodyQueue(uids.getAsLong(), 1);
@@ -54,15 +54,15 @@ final class LaterBodies {
     }
 
     static LaterBodies read(WireReader in, long nextUid) {
-        long uid = in.getVarint(0, nextUid - 1, "uid of later bodies");
+        long uid = in.getVarint(0, nextUid - 1, "uid of secondary bodies");
         if (uid == 0) {
             return new LaterBodies();
         }
-        long next = in.getVarint(2, Long.MAX_VALUE, "next later body");
+        long next = in.getVarint(2, Long.MAX_VALUE, "next secondary body");
         return new LaterBodies(BodyQueue.read(in, uid, next), next);
     }
 
     long readBody(WireReader in) {
-        return in.getVarint(1, next - 1, "number of a later body");
+        return in.getVarint(1, next - 1, "number of a secondary body");
     }
 }

@@ -6,21 +6,21 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * When the messages of a range expire, by the queue's time to live. Neighbours that expire at nearly the same time are
- * one stretch. They expire with its last message, up to a hundredth of their time to live late. So there are few
- * stretches, however many messages wait.
+ * The expiry times of the messages in a range, according to the queue's TTL. Adjacent messages that expire at nearly
+ * the same time share a bucket and expire with its last message, at most 1% of their TTL late. This keeps the number of
+ * buckets small, however many messages are waiting.
  */
 final class Lifetimes {
     private static final long SHARE = 100;
 
     private static final class Stretch {
-        /** The id behind its last message. */
+        /** The end id, exclusive. */
         private long end;
 
-        /** When its first message would expire alone. */
+        /** The exact expiry time of the first message. */
         private final long first;
 
-        /** When its last one expires, and all others with it. */
+        /** The expiry time of the last message, and so of the whole bucket. */
         private long last;
 
         Stretch(long end, long first, long last) {
@@ -30,10 +30,10 @@ final class Lifetimes {
         }
     }
 
-    /** By their first ids. */
+    /** Keyed by first id. */
     private final TreeMap<Long, Stretch> stretches = new TreeMap<>();
 
-    /** When the next stretch expires; {@link Long#MAX_VALUE} for never. */
+    /** When the next bucket expires, or {@link Long#MAX_VALUE} for never. */
     private long nextDue = Long.MAX_VALUE;
 
     boolean isEmpty() {
@@ -45,10 +45,10 @@ final class Lifetimes {
     }
 
     /**
-     * Adds the message with the largest id.
+     * Appends a message, which must have the highest id so far.
      *
-     * @param life its time to live
-     * @param apart ids that belong to no stretch, but do not divide one either
+     * @param ttl its time to live
+     * @param holes ids that belong to no bucket but do not split one
      */
     void add(long id, long expires, long life, IdRuns apart) {
         Map.Entry<Long, Stretch> newest = stretches.lastEntry();
@@ -76,13 +76,13 @@ final class Lifetimes {
         }
     }
 
-    /** When that message expires; 0 for never. */
+    /** Returns the message's expiry time, or 0 for never. */
     long of(long id) {
         Map.Entry<Long, Stretch> stretch = stretches.floorEntry(id);
         return stretch == null || stretch.getValue().end <= id ? 0 : stretch.getValue().last;
     }
 
-    /** The first id of the first stretch that has expired by that time; {@link Long#MAX_VALUE} if none is. */
+    /** Returns the first id of the first bucket that has expired by {@code time}, or {@link Long#MAX_VALUE}. */
     long firstOver(long time) {
         if (nextDue <= time) {
             for (Map.Entry<Long, Stretch> stretch : stretches.entrySet()) {
@@ -94,25 +94,28 @@ final class Lifetimes {
         return Long.MAX_VALUE;
     }
 
-    /** The id behind the stretch with this one. */
+    /** Returns the exclusive end of the bucket that contains this id. */
     long end(long id) {
         return stretches.floorEntry(id).getValue().end;
     }
 
-    /** Removes the stretch that begins with this id, because none of its messages is left. */
+    /** Removes the now empty bucket that starts at this id. */
     void forget(long id) {
         stretches.remove(id);
         findNextDue();
     }
 
-    /** Removes the stretches before this id, because none of their messages is left. */
+    /** Removes the now empty buckets before this id. */
     void passed(long firstId) {
         while (!stretches.isEmpty() && stretches.firstEntry().getValue().end <= firstId) {
             forget(stretches.firstKey());
         }
     }
 
-    /** varint how many stretches, each: varint distance from the one before, length less 1, when its first expires, how much later its last. */
+    /**
+     * Writes a varint bucket count, then for each: varint distance from the previous one, length minus 1, first expiry
+     * time, last expiry time minus the first.
+     */
     void write(WireWriter out, long firstId) {
         out.putVarint(stretches.size());
         long previous = firstId;
@@ -128,16 +131,18 @@ final class Lifetimes {
     }
 
     void read(WireReader in, long firstId, long nextId) {
-        int count = in.getCount(1, Integer.MAX_VALUE, 4, "number of stretches that expire");
+        int count = in.getCount(1, Integer.MAX_VALUE, 4, "number of expiry buckets");
         long previous = firstId;
         for (int i = 0; i < count; i++) {
-            long from = previous + in.getVarint(0, Math.max(0, nextId - 1 - previous), "distance of a stretch");
-            long end = from + 1 + in.getVarint(0, Math.max(0, nextId - 1 - from), "length of a stretch");
+            long from = previous + in.getVarint(0, Math.max(0, nextId - 1 - previous), "distance of an expiry bucket");
+            long end = from + 1 + in.getVarint(0, Math.max(0, nextId - 1 - from), "length of an expiry bucket");
             if (end > nextId) {
-                throw in.malformed("a stretch behind the last message");
+                throw in.malformed("an expiry bucket beyond the last message");
             }
-            long first = in.getVarint(1, Long.MAX_VALUE, "end of a stretch");
-            stretches.put(from, new Stretch(end, first, first + in.getVarint(0, Long.MAX_VALUE - first, "its length")));
+            long first = in.getVarint(1, Long.MAX_VALUE, "expiry time of a bucket");
+            stretches.put(
+                    from,
+                    new Stretch(end, first, first + in.getVarint(0, Long.MAX_VALUE - first, "time span of a bucket")));
             previous = end;
         }
         findNextDue();

@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 
-/** Where the log has the bodies of one queue: those that came with their messages, and those that came later. */
+/** The log locations of one queue's bodies, both primary (written by the send) and secondary (written later). */
 final class MessageBodies {
-    /** Under the queue's uid, by the messages' ids, see {@link #number}. */
+    /** The primary bodies, stored under the queue's uid and numbered by message id: see {@link #number}. */
     final BodyQueue withMessages;
 
-    /** See {@link Range#skipped}. */
+    /** See {@link MessageRange#skipped}. */
     private final IdRuns skipped;
 
     final LaterBodies later;
 
-    /** Which of the range are among the later ones. */
+    /** The messages of the range whose bodies are now secondary. */
     final MovedBodies moved = new MovedBodies();
 
     MessageBodies(long queueUid, Range range) {
@@ -31,18 +31,21 @@ final class MessageBodies {
         this.later = later;
     }
 
-    /** The number of the body that came with this message: without gaps, as the log wants it. */
+    /**
+     * Returns the number of the message's primary body. The log requires contiguous numbers, so skipped ids are not
+     * counted.
+     */
     long number(long id) {
         return id - skipped.before(id);
     }
 
-    /** Bodies of the range are no longer needed: neighbours, see {@link MovedBodies#together}. */
+    /** Releases bodies of the range. They must be contiguous: see {@link MovedBodies#contiguousCount}. */
     void leftRange(long id, long count, long bytes, ChangeRuns runs) {
         long body = moved.body(id);
         (body == 0 ? withMessages : later.bodies()).left(body == 0 ? number(id) : body, count, bytes, runs);
     }
 
-    /** Where the body of a message of the range is. */
+    /** Returns the body location of a message in the range. */
     StoredMessage ofRange(long id) {
         long body = moved.body(id);
         return body == 0
@@ -50,7 +53,7 @@ final class MessageBodies {
                 : new StoredMessage(id, later.uid(), body);
     }
 
-    /** A body of the range was written again: the log may delete the older copy. */
+    /** Records that a body of the range was rewritten, and releases the old copy. */
     void rewriteOfRange(long id, DeliveryCommand.Rewritten each, int slot, LongSupplier uids, ChangeRuns runs) {
         StoredMessage old = ofRange(id);
         if (old.bodyQueue() == each.bodyQueue() && old.body() == each.body()) {
@@ -59,13 +62,13 @@ final class MessageBodies {
         }
     }
 
-    /** A tracked message left the queue. */
+    /** Releases the bodies of a tracked message that was removed from the queue. */
     void left(Tracked message, ChangeRuns runs) {
         oneLeft(message.bodyQueue, message.body, message.bytes, runs);
         forgetError(message, runs);
     }
 
-    /** The text of a message's last failure is no longer needed. */
+    /** Releases the message's last error text. */
     void forgetError(Tracked message, ChangeRuns runs) {
         if (message.errorBody > 0) {
             oneLeft(later.uid(), message.errorBody, message.errorBytes, runs);
@@ -78,7 +81,7 @@ final class MessageBodies {
         (bodyQueue == withMessages.uid() ? withMessages : later.bodies()).left(body, 1, bytes, runs);
     }
 
-    /** Keeps the text of a failure with its message. */
+    /** Stores an error text with the message, replacing any earlier one. */
     void error(Tracked message, MessageBody text, int slot, LongSupplier uids, ChangeRuns runs) {
         long before = message.errorBody;
         long bytes = message.errorBytes;
@@ -89,7 +92,7 @@ final class MessageBodies {
         }
     }
 
-    /** A body was written again: the log may delete the older copy. */
+    /** Records that a body was rewritten, and releases the old copy. */
     void rewrite(Tracked message, long bodyQueue, long body, int slot, LongSupplier uids, ChangeRuns runs) {
         if (message.bodyQueue == bodyQueue && message.body == body) {
             message.body = later.add(slot, uids, runs);
@@ -101,15 +104,15 @@ final class MessageBodies {
         }
     }
 
-    /** The bytes of bodies that are no longer needed, but that the log cannot delete because some before them are. */
+    /** Returns the bytes of released bodies that the log cannot delete because earlier bodies are still live. */
     long deadBytes() {
         return withMessages.deadBytes() + later.bodies().deadBytes();
     }
 
     /**
-     * The oldest bodies that are needed, in the body queue with the most bytes that the log cannot delete. Those of
-     * tracked messages; of others only if more bytes are dead than alive, because a long backlog is not written again
-     * for a few dead ones.
+     * Returns the oldest live bodies of the body queue with the most dead bytes. Bodies of untracked messages are
+     * included only if there are more dead bytes than live ones, so that a long backlog is not rewritten to reclaim a
+     * few bodies.
      */
     QueueState.PinningBodies pinning(Queue queue, int most) {
         boolean inPlace = withMessages.deadBytes() >= later.bodies().deadBytes();
@@ -134,7 +137,7 @@ final class MessageBodies {
         return new QueueState.PinningBodies(queue.name(), queue.uid(), found);
     }
 
-    /** There may be a million to choose from, so only the kept ones are sorted. */
+    /** Adds a candidate to a bounded heap, because there may be a million candidates. */
     private static void addOlder(PriorityQueue<StoredMessage> oldest, int most, long id, long bodyQueue, long body) {
         if (oldest.size() == most) {
             if (body > oldest.element().body()) {
@@ -158,7 +161,7 @@ final class MessageBodies {
         BodyQueue withMessages = BodyQueue.read(in, queueUid, nextId - range.skipped.count());
         LaterBodies later = LaterBodies.read(in, nextUid);
         if (later.uid() == queueUid) {
-            throw in.malformed("later bodies of a queue under its own uid");
+            throw in.malformed("secondary bodies stored under the queue's own uid");
         }
         MessageBodies bodies = new MessageBodies(withMessages, later, range.skipped);
         if (level >= CommandCodec.THIRD_LEVEL && later.uid() > 0) {

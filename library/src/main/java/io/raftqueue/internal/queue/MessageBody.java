@@ -9,11 +9,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message as it is sent and stored. Equal by content. The payload is not copied: do not change it.
+ * A message as it is sent and stored, with value equality. The payload is not copied and must not be modified.
  *
  * @param headers sorted by name
- * @param sentAtMillis wall clock of the member that took the send, for people
- * @param key the caller's de-duplication key
+ * @param sentAtMillis the wall clock time of the member that accepted the send; informational only
+ * @param key the caller's idempotency key
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record MessageBody(
@@ -34,7 +34,7 @@ public record MessageBody(
         }
     }
 
-    /** The header that says to which group a message belongs. No user can give a header of this name. */
+    /** The reserved header that holds the message's group. Users cannot set a header with this name. */
     public static final String GROUP = ":group";
 
     /** The group of the message, or null. */
@@ -42,7 +42,7 @@ public record MessageBody(
         return headers.get(GROUP);
     }
 
-    /** Whether this header says which work a message belongs to, by the names of W3C: a repeated send may have another one. */
+    /** Whether this is a W3C trace context or baggage header, which may differ when a send is retried. */
     public static boolean isTrace(String header) {
         return switch (header) {
             case "traceparent", "tracestate", "baggage" -> true;
@@ -51,10 +51,10 @@ public record MessageBody(
     }
 
     /**
-     * A 64-bit hash (FNV-1a) of the content, without the time and the key of the send.
+     * Returns a 64-bit FNV-1a hash of the content, excluding the send time and the idempotency key.
      *
-     * @param before the hash of the contents before this one, 0 for the first
-     * @param traces whether the headers of traces count
+     * @param seed the hash of the preceding contents, or 0 for the first
+     * @param includeTraceHeaders whether trace headers are included
      */
     long mark(long before, boolean traces) {
         long mark = mark(before ^ 0xcbf29ce484222325L, payload);
@@ -68,7 +68,7 @@ public record MessageBody(
         return mark;
     }
 
-    /** Includes the length, so that moving bytes from one text to the next changes the hash. */
+    /** Includes the length, so that moving bytes from one field to the next changes the hash. */
     private static long mark(long before, byte[] bytes) {
         long mark = (before ^ bytes.length) * 0x100000001b3L;
         for (byte b : bytes) {
@@ -98,7 +98,7 @@ public record MessageBody(
                 + sentAtMillis + ", key " + key + "]";
     }
 
-    /** UTF-8 cannot encode half a surrogate pair, and would change the text. */
+    /** Rejects unpaired surrogates, which UTF-8 encoding would silently replace. */
     private static void requireUnicode(String what, String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Every message has exactly one encoding.
  */
 public final class MessageCodec {
-    /** Append only: their numbers are on disk. */
+    /** Append only: the indexes are stored on disk. */
     private static final String[] CONTENT_TYPES = {
         "application/json", "text/plain", "application/octet-stream", "text/plain; charset=utf-8"
     };
@@ -31,7 +31,7 @@ public final class MessageCodec {
     private static final int HEADERS = 1;
     private static final int KEY = 2;
 
-    /** The size of the shortest message. */
+    /** The minimum size of an encoded message. */
     static final int MIN_SIZE = 3;
 
     private MessageCodec() {}
@@ -82,7 +82,7 @@ public final class MessageCodec {
         out.putBytes(message.payload());
     }
 
-    /** Whether the message of this reader has neither headers nor a key. */
+    /** Whether the reader's message has no headers and no idempotency key. */
     static boolean isBare(WireReader in) {
         return in.getByte() == VERSION;
     }
@@ -91,7 +91,7 @@ public final class MessageCodec {
     static MessageBody read(WireReader in) {
         int form = in.getByte();
         if ((form & ~(HEADERS | KEY)) != VERSION) {
-            throw in.malformed("message form " + form + " is of no version this release reads");
+            throw in.malformed("message format " + form + " is not supported by this release");
         }
         String contentType = contentType(in);
         long sentAt = in.getSigned();
@@ -107,7 +107,7 @@ public final class MessageCodec {
         }
         String literal = in.getString(in.remaining(), "content type");
         if (wellKnown(literal) > 0) {
-            throw in.malformed("content type " + literal + " spelled out");
+            throw in.malformed("content type " + literal + " is not in its short form");
         }
         return literal;
     }

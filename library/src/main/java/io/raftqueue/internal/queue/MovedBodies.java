@@ -6,17 +6,19 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Where the bodies of a queue's range are that were written again: among its {@link LaterBodies}. The messages stay in the
- * range, and neighbours that were written together take no more memory than one. Empty before level 6.
+ * Maps the rewritten bodies of a queue's range to their numbers in {@link SecondaryBodies}. The messages stay in the
+ * range, and a run that was rewritten together takes as much memory as one message. Empty before level 6.
  */
 final class MovedBodies {
-    /** @param body the number of the first one */
+    /**
+     * @param body the number of the first body
+     */
     private record Run(long count, long body) {}
 
-    /** By the first id of each run. Ids that have left the range may still be in one. */
+    /** Keyed by the first id of each run. A run may still cover ids that were removed from the range. */
     private final TreeMap<Long, Run> runs = new TreeMap<>();
 
-    /** The number of this message's body, 0 if it was not moved. */
+    /** Returns the number of the message's body, or 0 if it was not moved. */
     long body(long id) {
         Map.Entry<Long, Run> run = runs.floorEntry(id);
         return run == null || id >= end(run) ? 0 : run.getValue().body() + id - run.getKey();
@@ -26,7 +28,10 @@ final class MovedBodies {
         return run.getKey() + run.getValue().count();
     }
 
-    /** How many ids from this one on have neighbouring bodies; {@link Long#MAX_VALUE} if no later one was moved. */
+    /**
+     * Returns how many ids starting at {@code id} have contiguous bodies; {@link Long#MAX_VALUE} if no later body was
+     * moved.
+     */
     long together(long id) {
         Map.Entry<Long, Run> run = runs.floorEntry(id);
         if (run != null && id < end(run)) {
@@ -36,10 +41,10 @@ final class MovedBodies {
         return next == null ? Long.MAX_VALUE : next - id;
     }
 
-    /** The body of this message was written again, with that number. */
+    /** Records that the message's body was rewritten under a new number. */
     void moved(long id, long body) {
         Map.Entry<Long, Run> run = runs.floorEntry(id);
-        if (run != null && id < end(run)) { // again
+        if (run != null && id < end(run)) { // moved before: split the run
             Run whole = run.getValue();
             runs.remove(run.getKey());
             put(run.getKey(), id - run.getKey(), whole.body());
@@ -61,7 +66,7 @@ final class MovedBodies {
         }
     }
 
-    /** All messages before this id have left. */
+    /** Discards the entries before this id, whose messages have all been removed. */
     void passed(long firstId) {
         while (!runs.isEmpty() && runs.firstKey() < firstId) {
             Map.Entry<Long, Run> run = runs.pollFirstEntry();
@@ -70,7 +75,10 @@ final class MovedBodies {
         }
     }
 
-    /** varint number of runs, each: varint distance from the end of the one before, length less 1, number of the first body. */
+    /**
+     * Writes a varint run count, then for each: varint distance from the end of the previous run, length minus 1,
+     * number of the first body.
+     */
     void write(WireWriter out, long firstId) {
         out.putVarint(runs.size());
         long previous = firstId;
@@ -82,7 +90,9 @@ final class MovedBodies {
         }
     }
 
-    /** @param later those that the bodies are among */
+    /**
+     * @param secondary the body queue that holds the moved bodies
+     */
     void read(WireReader in, long firstId, long nextId, LaterBodies later) {
         int count = in.getCount(0, Integer.MAX_VALUE, 3, "number of runs of moved bodies");
         long previous = firstId;
@@ -91,7 +101,7 @@ final class MovedBodies {
             long length = 1 + in.getVarint(0, nextId - id, "length of a run of moved bodies");
             long body = later.readBody(in);
             if (id + length > nextId || body + length > later.next()) {
-                throw in.malformed("moved bodies behind the last one");
+                throw in.malformed("moved bodies beyond the last one");
             }
             runs.put(id, new Run(length, body));
             previous = id + length;

@@ -3,7 +3,7 @@ package io.raftqueue.internal.queue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What happened to a batch. Only {@link Applied} changed the queues. */
+/** The outcome of applying a batch. Only {@link Applied} changes the queues. */
 public sealed interface Outcome {
     /**
      * The batch was applied.
@@ -13,20 +13,19 @@ public sealed interface Outcome {
     record Applied(List<Result> results) implements Outcome {}
 
     /**
-     * This batch was applied before.
+     * The batch was applied earlier.
      *
-     * @param results its results at that time, or null when they are no longer kept
+     * @param results its original results, or null if they are no longer cached
      */
     record Duplicate(@Nullable List<Result> results) implements Outcome {}
 
-    /** A batch before this one is missing: send {@code expectedSerial} first, then this one again. */
+    /** An earlier batch is missing: send {@code expectedSerial} first, then resend this one. */
     record Gap(long expectedSerial) implements Outcome {}
 
     /**
-     * A later start of that member replaced this one, or it is no member: nothing of this epoch will ever be applied
-     * again.
+     * The sender has restarted with a newer epoch, or is not a member. No batch of this epoch will ever be applied.
      *
-     * @param epoch the epoch in force, or -1 when the sender is no member
+     * @param epoch the current epoch, or -1 if the sender is not a member
      */
     record Fenced(long epoch) implements Outcome {}
 }

@@ -9,9 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One queue. Most messages are a range of ids, with sums for all of them. Each other message has a {@link Tracked}: it
- * was leased or put back, has its own delay, group or time to live, or becomes a dead letter when it expires. The ready
- * message with the smallest id leaves first.
+ * The state of one queue. Most messages are stored as a range of ids with aggregate sizes. A message has its own
+ * {@link TrackedMessage} if it was leased or returned, has its own delay, group or TTL, or is dead-lettered on expiry.
+ * The ready message with the lowest id is delivered first.
  */
 final class Queue {
     private final String name;
@@ -38,7 +38,7 @@ final class Queue {
         thirdLevel(queues.rules());
     }
 
-    /** With these messages, none of which was ever leased or put back. */
+    /** Creates a queue in which no message was ever leased or returned. */
     private Queue(String name, long uid, Range range, Counters counters, SettledDeliveries settled) {
         this(name, uid, range, new TrackedMessages(), new MessageBodies(uid, range), counters, settled);
     }
@@ -72,17 +72,17 @@ final class Queue {
         return range.nextId();
     }
 
-    /** The number under which the log has the body of the next message. */
+    /** Returns the log's number for the body of the next message. */
     long nextBody() {
         return bodies.number(nextId());
     }
 
-    /** The next messages get ids that are so much larger. */
+    /** Advances the next id by {@code ids}. */
     void skipIds(long ids) {
         range.skip(ids);
     }
 
-    /** When the next lease, delay or life of a message ends; {@link Long#MAX_VALUE} for never. */
+    /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE} for never. */
     long nextDue() {
         return Math.min(tracked.nextDue(), range.nextDue());
     }
@@ -91,21 +91,21 @@ final class Queue {
         return settings.get(setting);
     }
 
-    /** The next message to leave if it is tracked; null if it is of the range, or none is ready. */
+    /** Returns the next message to deliver if it is tracked; null if it is in the range or no message is ready. */
     @Nullable
     Tracked trackedHead() {
         Tracked ready = tracked.firstReady();
         return ready != null && (ready.id < range.firstId() || range.isEmpty()) ? ready : null;
     }
 
-    /** Whether the next message to leave has expired. */
+    /** Whether the next message to deliver has expired. */
     boolean hasExpiredHead(long time) {
         Tracked head = trackedHead();
         long expires = head == null ? range.expires(range.firstId()) : head.expires;
         return expires > 0 && expires <= time;
     }
 
-    /** How many messages there are, without dead letters. */
+    /** Returns the number of messages, excluding dead letters. */
     long living() {
         return range.count() + tracked.all() - tracked.dead();
     }
@@ -128,9 +128,9 @@ final class Queue {
     /**
      * Adds a message.
      *
-     * @param delay -1 for the queue's setting
-     * @param timeToLive -1 for the queue's setting
-     * @param time now
+     * @param delay -1 to use the queue's setting
+     * @param timeToLive -1 to use the queue's setting
+     * @param time the current time
      */
     void add(MessageBody message, long delay, long timeToLive, long time, Rules rules) {
         String group = rules.groups() ? message.group() : null;
@@ -157,7 +157,7 @@ final class Queue {
         counters.refused += messages;
     }
 
-    /** Whether a message with this id was taken and may be put back. */
+    /** Whether the message with this id was taken and may be returned. */
     private boolean misses(long id) {
         return range.hasPassed(id)
                 && returnable.has(id)
@@ -166,7 +166,7 @@ final class Queue {
                 && tracked.find(id) == null;
     }
 
-    /** Puts a message that was taken back to its old place; null if it was not taken. */
+    /** Returns a taken message to its original position. The result is null if the message cannot be returned. */
     @Nullable
     Tracked putBack(long id, MessageBody message, int slot, BatchContext batch) {
         if (!misses(id)) {
@@ -183,7 +183,7 @@ final class Queue {
         return back;
     }
 
-    /** Removes messages from the head as {@link Command.Take} says. */
+    /** Removes messages from the head, as specified by {@link Command.Take}. */
     Result.Taken take(int max, long maxBytes, BatchContext batch) {
         List<Tracked> run = readyRun(max, maxBytes, batch.time);
         if (!run.isEmpty()) {
@@ -210,22 +210,22 @@ final class Queue {
         return new Result.Taken(uid, from, count, first.bodyQueue(), first.body());
     }
 
-    /** How many messages from the head of the range on may leave together. Their bodies are neighbours. */
+    /** Returns how many messages at the head of the range can be removed as one run with contiguous bodies. */
     private int rangeHead(int max, long maxBytes, long time) {
         return range.head((int) Math.min(max, bodies.moved.together(range.firstId())), maxBytes, time);
     }
 
-    /** Takes none. */
+    /** Returns an empty take result. */
     Result.Taken takeNone() {
         return new Result.Taken(uid, range.firstId(), 0);
     }
 
-    /** The tracked messages at the head that may leave together; none if the range is first. */
+    /** Returns the run of tracked messages at the head; empty if the range comes first. */
     List<Tracked> readyRun(int max, long maxBytes, long time) {
         return trackedHead() == null ? List.of() : tracked.readyRun(max, maxBytes, time);
     }
 
-    /** Messages of the range leave for good. */
+    /** Permanently removes messages from the range and releases their bodies. */
     private void leaveRange(long id, long count, ChangeRuns runs) {
         for (long from = id; from < id + count; ) {
             long together = Math.min(id + count - from, bodies.moved.together(from));
@@ -235,7 +235,7 @@ final class Queue {
         bodies.moved.passed(range.firstId());
     }
 
-    /** Removes this message from the range, and returns it as a tracked one. */
+    /** Removes the message from the range and returns it as a tracked message. */
     private Tracked trackOne(long id) {
         StoredMessage where = bodies.ofRange(id);
         Tracked message = range.track(id, where);
@@ -244,8 +244,8 @@ final class Queue {
     }
 
     /**
-     * Removes messages from the head of the range and returns them as tracked ones, which {@link #tracked} does not
-     * have yet.
+     * Removes messages from the head of the range and returns them as tracked messages. The caller adds them to
+     * {@link #tracked}.
      */
     List<Tracked> track(int max, long maxBytes, long time) {
         int count = rangeHead(max, maxBytes, time);
@@ -257,11 +257,11 @@ final class Queue {
     }
 
     /**
-     * Expires messages of the range whose time is over.
+     * Expires the messages in the range whose TTL has elapsed.
      *
-     * @param keep whether they become dead letters
-     * @param most how many runs of neighbours expire at most; each message that is kept is one
-     * @return how many did
+     * @param keep whether to dead-letter them
+     * @param limit the maximum number of runs to expire; each dead-lettered message counts as a run
+     * @return the number of runs expired
      */
     int expireRange(long time, boolean keep, int most, ChangeRuns runs) {
         int expired = 0;
@@ -284,7 +284,10 @@ final class Queue {
         return expired;
     }
 
-    /** The tracked message with this id, or null. The first message of the range becomes tracked by this. */
+    /**
+     * Returns the tracked message with this id, or null. If the id is the head of the range, that message becomes
+     * tracked.
+     */
     @Nullable
     Tracked track(long id) {
         if (id == range.firstId() && !range.isEmpty()) {
@@ -293,7 +296,7 @@ final class Queue {
         return tracked.find(id);
     }
 
-    /** The first messages of the range whose bodies are there. */
+    /** Returns the first messages of the range whose bodies are in the given body queue. */
     List<StoredMessage> firstOfRange(int most, long bodyQueue) {
         List<StoredMessage> found = new ArrayList<>();
         long id = range.firstId();
@@ -309,7 +312,7 @@ final class Queue {
         return found;
     }
 
-    /** Writes the body of a message of the range again; false if there is none with this id. */
+    /** Rewrites the body of a message in the range. Returns false if the range does not contain it. */
     boolean rewriteOfRange(DeliveryCommand.Rewritten each, int slot, BatchContext batch) {
         if (range.has(each.id())) {
             bodies.rewriteOfRange(each.id(), each, slot, batch.uids, batch.runs);
@@ -318,7 +321,7 @@ final class Queue {
         return false;
     }
 
-    /** The message leaves the queue for good: by an ack of its last delivery, or otherwise. */
+    /** Permanently removes the message, by an ack of its latest delivery or for another reason. */
     void remove(Tracked message, boolean acknowledged, ChangeRuns runs) {
         tracked.remove(message);
         left(message, acknowledged, runs);
@@ -329,12 +332,12 @@ final class Queue {
         bodies.left(message, runs);
     }
 
-    /** Whether this delivery acknowledged a message that has left. */
+    /** Whether the message was removed by an ack of this delivery. */
     boolean wasEnded(long id, long entry) {
         return range.hasPassed(id) && settled.ended(uid, id, entry);
     }
 
-    /** Deletes a message of the range; false if there is none with this id. */
+    /** Deletes a message from the range. Returns false if the range does not contain it. */
     boolean deleteFromRange(long id, ChangeRuns runs) {
         boolean there = range.has(id);
         if (there) {
@@ -344,8 +347,8 @@ final class Queue {
     }
 
     /**
-     * Removes ready and delayed messages. Leased ones stay with their workers, but are not delivered again. Dead
-     * letters stay.
+     * Removes the ready and delayed messages. Leased messages stay with their workers but are not redelivered. Dead
+     * letters are kept.
      */
     long purge(BatchContext batch) {
         ChangeRuns runs = batch.runs;
@@ -372,7 +375,7 @@ final class Queue {
         settings = changed;
     }
 
-    /** The queue is deleted. */
+    /** Releases the resources of a deleted queue. */
     void drop(ChangeRuns runs) {
         if (bodies.later.uid() > 0) {
             runs.bodiesDropped(bodies.later.uid());
@@ -408,7 +411,7 @@ final class Queue {
                 settings);
     }
 
-    /** Up to {@code limit} messages in these states, those from {@code fromId} on, in order. */
+    /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */
     List<StoredMessage> messages(Set<StoredState> states, long fromId, int limit) {
         List<StoredMessage> found = new ArrayList<>();
         Iterator<Tracked> known = tracked.from(fromId, states).iterator();
@@ -440,13 +443,13 @@ final class Queue {
         return null;
     }
 
-    /** The rules of the second release begin. */
+    /** Switches to the rules of level 5. */
     void secondLevel() {
         range.secondLevel();
         settled.begin(uid, 0);
     }
 
-    /** The rules of the third release begin. */
+    /** Switches to the rules of level 6. */
     void thirdLevel(Rules rules) {
         if (rules.countsInRuns()) {
             returnable.thirdLevel(tracked.inOrder());
@@ -480,7 +483,9 @@ final class Queue {
         range.write(out, level);
     }
 
-    /** @param interim if the snapshot is of such a level */
+    /**
+     * @param interim non-null if the snapshot has an interim level
+     */
     static Queue read(WireReader in, String name, Queues queues, @Nullable InterimLevels interim) {
         int level = queues.level();
         long uid = in.getVarint(1, queues.nextUid() - 1, "queue uid");
@@ -506,7 +511,7 @@ final class Queue {
         }
         queue.settings = settings;
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
-            throw in.malformed("more messages left queue " + name + " than were sent");
+            throw in.malformed("more messages were removed from queue " + name + " than were sent");
         }
         return queue;
     }

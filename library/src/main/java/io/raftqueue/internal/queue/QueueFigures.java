@@ -10,21 +10,23 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counters of one queue as of some applied index; equal on all members at equal index. Messages are counted, not
+ * The stats of one queue at an applied index, identical on all members at that index. Counters count messages, not
  * commands, since the queue was created.
  *
- * @param uid of this queue; a queue that is created again under the same name has another one
- * @param depth ready messages, also those that wait for another one of their group
- * @param bytes payload bytes of all ready, leased and delayed messages. Exact until more than 65,536 have waited
- *     together, or 131,072 in other queues with a limit on bytes; then, if they are taken in order, wrong by at most a 16,384th of the most bytes that waited together.
- *     In a queue without a limit on bytes these numbers are 256 and 64
- * @param headId id of the next message to leave, or of the next one sent when none is ready
- * @param nextId id of the next message sent
- * @param headSentAtMillis wall clock of the head's send, interpolated when many wait; 0 when none is ready
- * @param taken messages that left by takes and did not come back
- * @param purged messages that left by purges, or were deleted one by one
- * @param putBack how often a message was put back after a take
- * @param refused messages refused because the queue was full
+ * @param uid the queue's unique id; a queue recreated under the same name has a different one
+ * @param depth ready messages, including those blocked by their group
+ * @param bytes payload bytes of all ready, leased and delayed messages. Exact until more than 65,536 have been waiting
+ *     at once, or 131,072 in other queues with a byte limit; after that, if messages are taken in order, the error is
+ *     at most 1/16,384 of the peak backlog in bytes. For a queue without a byte limit, the corresponding values are 256
+ *     and 1/64
+ * @param headId the id of the next message to deliver, or of the next message sent if none is ready
+ * @param nextId the id of the next message sent
+ * @param headSentAtMillis the wall clock send time of the head, interpolated in a long backlog; 0 if no message is
+ *     ready
+ * @param taken messages removed by takes and not returned
+ * @param purged messages removed by purges or deleted individually
+ * @param putBack the number of times a taken message was returned
+ * @param refused messages rejected because the queue was full
  */
 public record QueueFigures(
         String name,
@@ -41,23 +43,23 @@ public record QueueFigures(
         Deliveries deliveries,
         Settings settings) {
     /**
-     * The most messages of one queue that may be leased at a time. Callers that ask for more wait as if the queue were
-     * empty.
+     * The maximum number of concurrently leased messages per queue. Beyond it, callers wait as if the queue were empty.
      */
     public static final int MOST_LEASED = 100_000;
 
     /**
-     * Leases, delays and dead letters of a queue.
+     * The lease, delay and dead-letter stats of a queue.
      *
-     * @param leased messages that are leased now
-     * @param delayed messages that wait for the end of a delay
+     * @param leased currently leased messages
+     * @param delayed currently delayed messages
      * @param dead dead letters
-     * @param blocked ready messages that wait for another one of their group
+     * @param blocked ready messages that are blocked by another message of their group
      * @param acked acknowledged messages
-     * @param redelivered how often a message was delivered again
-     * @param setAside how often a message became a dead letter
-     * @param expired messages dropped because their time to live ended
-     * @param headTracked whether the next message to leave is tracked already: then a lease of it takes no more heap
+     * @param redelivered the number of redeliveries
+     * @param deadLettered the number of times a message was dead-lettered
+     * @param expired messages dropped because their TTL elapsed
+     * @param headTracked whether the next message to deliver is already tracked, so that leasing it needs no additional
+     *     heap
      */
     public record Deliveries(
             int leased,
@@ -69,7 +71,7 @@ public record QueueFigures(
             long setAside,
             long expired,
             boolean headTracked) {
-        /** For a queue from which nothing was leased. */
+        /** The stats of a queue that has never leased a message. */
         public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false);
     }
 
@@ -90,11 +92,11 @@ public record QueueFigures(
         }
 
         /**
-         * Whether a message that is sent now is tracked from the start: the others of its queue are not like it, or it
-         * may become a dead letter without a lease.
+         * Whether a message sent now must be tracked from the start, because it differs from the rest of the queue or
+         * may be dead-lettered without being leased.
          *
-         * @param delay -1 for this setting
-         * @param timeToLive -1 for this setting
+         * @param delay -1 to use the queue's setting
+         * @param timeToLive -1 to use the queue's setting
          */
         public boolean tracks(boolean grouped, long delay, long timeToLive) {
             long usual = get(Setting.TIME_TO_LIVE);
@@ -106,10 +108,10 @@ public record QueueFigures(
         }
 
         /**
-         * Whether a message would expire before it can be received.
+         * Whether a message would expire before it can be delivered.
          *
-         * @param delay -1 for this setting
-         * @param timeToLive -1 for this setting
+         * @param delay -1 to use the queue's setting
+         * @param timeToLive -1 to use the queue's setting
          */
         public boolean expiresFirst(boolean grouped, long delay, long timeToLive) {
             long wait = delay >= 0 ? delay : grouped ? 0 : get(Setting.DELAY);
@@ -121,7 +123,7 @@ public record QueueFigures(
             return of(setting -> changed.getOrDefault(setting, get(setting)));
         }
 
-        /** Writes the settings that are new in that level. */
+        /** Writes the settings introduced at the given level. */
         void write(WireWriter out, int level) {
             for (Setting setting : Setting.values()) {
                 if (setting.level() == level) {
@@ -130,7 +132,7 @@ public record QueueFigures(
             }
         }
 
-        /** Returns these settings, but reads those that are new in that level. */
+        /** Reads the settings introduced at the given level, and returns a copy with their values. */
         Settings read(WireReader in, int level) {
             return of(setting -> setting.level() == level
                     ? in.getVarint(setting.min(), setting.max(), "setting " + setting)
@@ -138,15 +140,15 @@ public record QueueFigures(
         }
     }
 
-    /** All messages that were sent and accepted: each one is still there, or has left in one of these ways. */
+    /** Returns the number of messages ever accepted: those still in the queue plus those removed. */
     public long sent() {
         return there() + taken + purged + deliveries.acked() + deliveries.expired();
     }
 
     /**
-     * How many messages may leave now: those that are ready and wait for no other one of their group.
+     * Returns the number of messages that can be delivered now: ready and not blocked by their group.
      *
-     * @param leased whether they would be leased: not if too many are
+     * @param leased whether they would be leased, which is subject to {@link #MAX_LEASED}
      */
     public long available(boolean leased) {
         return settings.get(Setting.PAUSED) == 1 || (leased && deliveries.leased() >= MOST_LEASED)
@@ -154,7 +156,7 @@ public record QueueFigures(
                 : depth - deliveries.blocked();
     }
 
-    /** Whether more messages may leave than before, when the queue had those figures; null if there was no queue. */
+    /** Whether more messages are available than in {@code before}, which is null if the queue did not exist. */
     public boolean offersMore(@Nullable QueueFigures before) {
         return before == null
                 ? available(false) > 0
@@ -169,27 +171,27 @@ public record QueueFigures(
         return settings.get(Setting.MAX_BYTES);
     }
 
-    /** All messages that are in the queue, in any state. */
+    /** Returns the number of messages in the queue, in any state. */
     public long there() {
         return held() + deliveries.dead();
     }
 
-    /** Messages that count towards {@link #maxMessages}. */
+    /** Returns the number of messages that count towards {@link #maxMessages}. */
     private long held() {
         return depth + deliveries.leased() + deliveries.delayed();
     }
 
-    /** How many more messages have room, however small they are; {@link Long#MAX_VALUE} without a limit. */
+    /** Returns how many more messages fit, ignoring the byte limit; {@link Long#MAX_VALUE} if unlimited. */
     public long room() {
         return maxMessages() == 0 ? Long.MAX_VALUE : Math.max(0, maxMessages() - held());
     }
 
-    /** Whether not even a small message has room. */
+    /** Whether the queue has reached its message limit or its byte limit. */
     public boolean full() {
         return room() == 0 || (maxBytes() > 0 && bytes >= maxBytes());
     }
 
-    /** What the queue holds, beside its limits, for people. */
+    /** Returns a human-readable description of the queue's contents and limits. */
     public String load() {
         return "it holds " + held() + " messages (" + depth + " ready, " + deliveries.leased() + " leased, "
                 + deliveries.delayed() + " delayed" + (maxMessages() > 0 ? "; maxMessages " + maxMessages() : "") + ")"

@@ -15,32 +15,34 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All queues of a cluster, as a function of the batches applied: equal batches at equal indexes give equal answers,
- * equal {@link #snapshot} bytes and an equal {@link #hash} on every member. It has no clock, no randomness and no I/O,
- * and belongs to one thread; {@link Changes} and {@link QueueFigures} show it to other threads.
+ * The deterministic state machine that holds all queues of a cluster. The same batches at the same indexes produce the
+ * same results, {@link #snapshot} bytes and {@link #hash} on every member. It uses no clock, randomness or I/O. Not
+ * thread-safe: {@link Changes} and {@link ReplicatedQueueStats} publish it to other threads.
  *
- * <p>It holds ids and counters, never bodies. Messages of a queue have consecutive ids and leave in their order, so a
- * queue is a range of ids and the few messages that differ from it, see {@link Queue}. The result of a take is a run of
- * ids and the place of the bodies in the log.
+ * <p>It holds ids and counters, never bodies. A queue's messages have consecutive ids and are delivered in order, so a
+ * queue is a range of ids plus a few exceptions: see {@link QueueData}. The result of a take is a run of ids and the
+ * log location of their bodies.
  *
- * <p>Its only clock is the time of the entries, see {@link #moveCalendar}: a lease or a delay ends with the first batch that
- * is not earlier than its end.
+ * <p>Time comes only from entry timestamps (see {@link #advanceWallClock}): a lease or delay expires with the first
+ * batch at or after its deadline.
  *
- * <p>A batch is applied once, however often it arrives: each member has a session that knows the epoch (start) and the
- * serial of its last batch. The same or an earlier serial gets the stored answers. A serial that skips one is a
- * {@link Outcome.Gap}, and an older epoch is refused for good.
+ * <p>A batch is applied at most once, however often it arrives. Each member has a session with the epoch (one per
+ * start) and serial of its last batch. The same or an earlier serial receives the cached results, a skipped serial
+ * yields an {@link Outcome.Gap}, and an older epoch is fenced permanently.
  */
 public final class QueueState {
-    /** The most queues that may exist at a time. */
+    /** The default limit on the number of queues. */
     public static final int DEFAULT_MAX_QUEUES = 1_000;
 
-    /** Answers kept per session: a member may have that many batches in flight. */
+    /**
+     * The number of batch results cached per session, and so the number of batches that a member may have in flight.
+     */
     public static final int KEPT_ANSWERS = 16;
 
-    /** Bytes of answers kept per session; the newest answer is kept whatever its length. */
+    /** The maximum bytes of cached results per session. The newest batch's results are kept regardless of size. */
     public static final int KEPT_ANSWER_BYTES = 64 << 10;
 
-    /** The longest time without a leader that counts. No message may be delayed for longer. */
+    /** The longest leaderless period that is credited to the wall clock. Equal to the maximum message delay. */
     private static final long MOST_AWAY_MILLIS = Setting.DELAY.max();
 
     private final SortedSet<UUID> members;
@@ -49,7 +51,7 @@ public final class QueueState {
     private long appliedIndex;
     private long time;
 
-    /** How far the calendar is ahead of the cluster's time, in milliseconds. */
+    /** The offset of the cluster wall clock from cluster time, in milliseconds. */
     private long calendarAhead;
 
     public QueueState() {
@@ -57,7 +59,8 @@ public final class QueueState {
     }
 
     /**
-     * With another limit on the number of queues. It must be the same on every member, or their states would differ.
+     * Creates a state with a custom limit on the number of queues. All members must use the same limit, or their states
+     * diverge.
      */
     public QueueState(int maxQueues) {
         this(maxQueues, Rules::of);
@@ -82,27 +85,30 @@ public final class QueueState {
         this.queues = queues;
     }
 
-    /** The index of the last entry applied, 0 at the beginning. */
+    /** Returns the index of the last applied entry, initially 0. */
     public long appliedIndex() {
         return appliedIndex;
     }
 
-    /** The calendar at the last entry applied. */
+    /** Returns the cluster wall clock time of the last applied entry. */
     public long time() {
         return time;
     }
 
-    /** How far the calendar is ahead of the cluster's time, in milliseconds: so long was the cluster without a leader. */
+    /**
+     * Returns the offset of the cluster wall clock from cluster time, in milliseconds: the total time spent without a
+     * leader.
+     */
     public long calendarAhead() {
         return calendarAhead;
     }
 
     /**
-     * The calendar goes on while there is no leader, and the cluster's time does not. Delays, times to live and the windows
-     * of keys go by the calendar. Leases go by the cluster's time: they end so much later.
+     * Advances the cluster wall clock, which keeps running without a leader while cluster time stops. Delays, TTLs and
+     * deduplication windows follow the wall clock. Leases follow cluster time, so they are extended by the same amount.
      *
-     * @param ahead of the cluster's time, in milliseconds; the calendar never goes back, and at most
-     *     {@link #MOST_AWAY_MILLIS} on
+     * @param offset the new offset from cluster time, in milliseconds; the wall clock never moves backwards, and
+     *     advances by at most {@link #MAX_DOWNTIME_MILLIS}
      */
     public void moveCalendar(long ahead) {
         long passed = Math.min(ahead - calendarAhead, MOST_AWAY_MILLIS);
@@ -116,20 +122,20 @@ public final class QueueState {
     }
 
     /**
-     * The members began again from older copies of their directories. What happened since those were made is forgotten, but
-     * not by everybody: consumers remember ids and receipts. So new messages and queues go on far above all that were ever
-     * given out, and older receipts are not valid any more. Messages that are still here keep their ids.
+     * Called after the members were restored from backups. Everything since the backup is lost, but consumers may still
+     * hold ids and receipts from that period. New messages and queues therefore get ids far above any issued before,
+     * and old receipts become invalid. Existing messages keep their ids.
      */
     public void restored() {
         queues.restored(time);
     }
 
-    /** The highest level of any command applied: see {@link CommandBatch#level}. */
+    /** Returns the highest format level applied so far: see {@link CommandBatch#level}. */
     public int level() {
         return queues.level();
     }
 
-    /** Passes an entry without commands: a no-op or a configuration. */
+    /** Advances past an entry without commands: a no-op or a configuration. */
     public void advance(long index, long entryTime) {
         if (index <= appliedIndex) {
             throw new IllegalStateException("entry " + index + " was given to a state that has applied up to "
@@ -142,8 +148,8 @@ public final class QueueState {
     /**
      * Applies the batch of the entry at {@code index}.
      *
-     * @param index larger than that of any entry before
-     * @param entryTime cluster time of the entry
+     * @param index greater than the index of any earlier entry
+     * @param entryTime the cluster time of the entry
      */
     public Outcome apply(long index, long entryTime, CommandBatch batch, Changes changes) {
         advance(index, entryTime);
@@ -166,7 +172,7 @@ public final class QueueState {
         return new Outcome.Applied(results);
     }
 
-    /** Why the batch is not applied now, or null when it is its turn. */
+    /** Returns why the batch must not be applied, or null if it is the next in sequence. */
     private @Nullable Outcome refusal(@Nullable Session session, CommandBatch batch) {
         if (!members.isEmpty() && !members.contains(batch.node())) {
             return new Outcome.Fenced(-1);
@@ -185,13 +191,13 @@ public final class QueueState {
     }
 
     /**
-     * Ends the sessions of all nodes that are no members, and opens none for them from now on. Call this when a
-     * configuration is applied, at the same index on every member. Before the first call every node may open a session.
+     * Closes the sessions of all non-members and prevents them from opening new ones. Call this when a configuration is
+     * applied, at the same index on every member. Until the first call, any node may open a session.
      *
-     * <p>An ended session is not forgotten, but fenced by the next epoch. Otherwise old batches would be applied again
-     * when a removed member joins again, or when they arrive late.
+     * <p>A closed session is fenced with the next epoch rather than deleted. Otherwise old batches would be reapplied
+     * when a removed member rejoins, or when they arrive late.
      *
-     * @param incarnations of all members, voters and learners
+     * @param incarnations all members, both voters and learners
      */
     public void retainSessions(Set<UUID> incarnations) {
         SortedSet<UUID> removed = new TreeSet<>(members);
@@ -206,21 +212,22 @@ public final class QueueState {
         members.addAll(incarnations);
     }
 
-    /** The results of that batch, or null when it was not applied or the answer is no longer kept. */
+    /** Returns the results of a batch, or null if it was not applied or its results are no longer cached. */
     public @Nullable List<Result> answers(UUID node, long epoch, long serial) {
         Session session = sessions.get(node);
         return session == null || session.epoch() != epoch ? null : session.answer(serial);
     }
 
     /**
-     * The part of a kept answer that is still true. Of a lease that is the first run of messages whose deliveries can
-     * still be settled: others may have been delivered again and acknowledged, and the log may have moved their bodies.
+     * Returns the part of a cached result that is still valid. For a lease, that is the first run of messages whose
+     * deliveries can still be settled: others may have been redelivered and acknowledged, and the log may have moved
+     * their bodies.
      */
     public Result asOfNow(Result kept) {
         return queues.asOfNow(kept);
     }
 
-    /** The takes in the kept answers of that node, which may not have read the messages yet. */
+    /** Returns the takes among the node's cached results. The node may not have read their bodies yet. */
     public List<Result.Taken> keptTakes(UUID node) {
         Session session = sessions.get(node);
         List<Result.Taken> takes = new ArrayList<>();
@@ -232,75 +239,81 @@ public final class QueueState {
         return takes;
     }
 
-    /** The serial of the last applied batch in that epoch of the node, 0 when there is none. */
+    /** Returns the serial of the node's last applied batch in that epoch, or 0. */
     public long lastSerial(UUID node, long epoch) {
         Session session = sessions.get(node);
         return session == null || session.epoch() != epoch ? 0 : session.lastSerial();
     }
 
-    /** The epoch in force of that node's session: older ones are fenced; -1 when it never had a session. */
+    /** Returns the current epoch of the node's session, or -1 if it never had one. Older epochs are fenced. */
     public long sessionEpoch(UUID node) {
         Session session = sessions.get(node);
         return session == null ? -1 : session.epoch();
     }
 
-    /** The figures of one queue, or null when there is no such queue. */
+    /** Returns the stats of a queue, or null if it does not exist. */
     public @Nullable QueueFigures figures(String queue) {
         Queue found = queues.find(queue);
         return found == null ? null : found.figures();
     }
 
-    /** How many messages are tracked: each takes some heap, and time in {@link #snapshot} and {@link #hash}. */
+    /** Returns the number of tracked messages. Each costs heap, and time in {@link #snapshot} and {@link #hash}. */
     public long tracked() {
         return queues.all().stream().mapToLong(queue -> queue.tracked.all()).sum();
     }
 
-    /** How many groups these messages have. */
+    /** Returns the number of message groups. */
     public long groups() {
         return queues.all().stream().mapToLong(queue -> queue.tracked.groups()).sum();
     }
 
-    /** How many of them are dead letters. */
+    /** Returns the number of dead letters. */
     public long dead() {
         return queues.dead();
     }
 
-    /** How many keys of sends, settled deliveries and taken messages are kept: each takes as much of that time. */
+    /**
+     * Returns the number of records of idempotency keys, settled deliveries and recent takes. Each costs as much
+     * snapshot time as a tracked message.
+     */
     public int keys() {
         return queues.keys();
     }
 
-    /** Sorted by name. */
+    /** Returns the stats of all queues, sorted by name. */
     public List<QueueFigures> allFigures() {
         return queues.all().stream().map(Queue::figures).toList();
     }
 
-    /** Up to {@code limit} ready messages, those with ids from {@code fromId} on, in order. */
+    /** Returns up to {@code limit} ready messages, in id order starting at {@code fromId}. */
     public List<StoredMessage> waiting(String queue, long fromId, int limit) {
         return messages(queue, EnumSet.of(StoredState.READY), fromId, limit);
     }
 
-    /** Up to {@code limit} messages in these states, those with ids from {@code fromId} on, in order. */
+    /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */
     public List<StoredMessage> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         Queue found = queues.find(queue);
         return found == null ? List.of() : found.messages(states, fromId, limit);
     }
 
-    /** A queue in which a lease or a delay has ended by that time: it takes effect with the next batch. Null if there is none. */
+    /**
+     * Returns a queue with a lease or delay that is due by the given time, or null. The expiry takes effect with the
+     * next batch.
+     */
     public @Nullable String due(long clusterTime) {
         Queue due = queues.due(clusterTime);
         return due == null ? null : due.name();
     }
 
-    /** Cluster time when the next lease or delay ends; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns the cluster time at which the next lease or delay expires, or {@link Long#MAX_VALUE}. */
     public long nextDue() {
         return queues.nextDue();
     }
 
     /**
-     * Up to {@code most} of the oldest bodies that keep the log from deleting others behind them. Null while all queues
-     * together keep it from deleting less than {@code deadBytes}. Of a queue, at least as many bytes must be dead as its
-     * tracked messages have: else it would be written again and again.
+     * Returns up to {@code limit} of the oldest bodies that prevent the log from deleting later ones, or null if all
+     * queues together pin fewer than {@code deadBytes}. A queue qualifies only if its dead bytes are at least the size
+     * of its tracked messages; otherwise it would be rewritten repeatedly.
      */
     public @Nullable PinningBodies pinning(long deadBytes, int most) {
         long all = queues.all().stream()
@@ -321,20 +334,20 @@ public final class QueueState {
     }
 
     /**
-     * Bodies that are still needed, though many behind them are not.
+     * Live bodies that precede many released ones in the log.
      *
-     * @param bodies of messages, and of their errors
+     * @param bodies message bodies and error texts
      */
     public record PinningBodies(String queue, long queueUid, List<StoredMessage> bodies) {}
 
-    /** The secret from which receipts are made; 0 until something is leased. */
+    /** Returns the secret from which receipts are derived; 0 until the first lease. */
     public long secret() {
         return queues.secret();
     }
 
     /**
-     * The whole state as versioned bytes: see {@link StateSnapshot}. A few kilobytes for each queue, up to about 300 if
-     * it has a limit on bytes, and 10 to 20 bytes for each tracked message.
+     * Serializes the whole state: see {@link StateSnapshot}. Takes a few kilobytes per queue (up to about 300 with a
+     * byte limit) and 10 to 20 bytes per tracked message.
      */
     public byte[] snapshot() {
         return StateSnapshot.write(this);
@@ -346,8 +359,8 @@ public final class QueueState {
     }
 
     /**
-     * A hash of queues, sessions and members, without the index and time of the last entry: equal on all members at
-     * equal index.
+     * Returns a hash of the queues, sessions and members, excluding the index and time of the last entry. Identical on
+     * all members at the same index.
      */
     public long hash() {
         return StateSnapshot.hash(this);

@@ -13,29 +13,26 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The queues by name. Applies the commands of a batch to them. */
+/** Holds the queues by name and applies the commands of a batch to them. */
 final class Queues {
     /**
-     * More ids than a queue gives out between a backup and the next one. JavaScript knows whole numbers up to 2^53: so a cluster
-     * can be restored two million times.
+     * The ids skipped on a restore: more than a queue issues between two backups. JavaScript represents integers
+     * exactly up to 2^53, which allows two million restores.
      */
     private static final long LOST_IDS = 1L << 32;
 
-    /** Sorted, so that every member goes through the queues in the same order. */
+    /** Sorted, so that every member iterates over the queues in the same order. */
     private final TreeMap<String, Queue> byName = new TreeMap<>();
 
     private int maxQueues;
 
-    /** The uid of the next queue; none is used twice. */
+    /** The uid of the next queue. Uids are never reused. */
     private long nextUid = 1;
 
-    /**
-     * The first id of the next queue. It is above all ids of deleted queues, so that a queue that is created again
-     * reuses none.
-     */
+    /** The first id of the next queue. It exceeds all ids of deleted queues, so that a recreated queue reuses none. */
     private long idFloor = 1;
 
-    /** Receipts of deliveries are made with it, so that nobody can guess one. 0 until something is leased; not kept at level 1. */
+    /** Makes receipts unguessable. 0 until the first lease; not stored at level 1. */
     private long secret;
 
     /** The level whose rules apply: see {@link CommandBatch#level}. */
@@ -45,7 +42,7 @@ final class Queues {
 
     private Rules rules;
 
-    /** Empty at level 1, as all that follows. */
+    /** Empty at level 1, like the fields below. */
     SettledDeliveries settled = new SettledDeliveries();
 
     LastTaken lastTaken;
@@ -58,15 +55,17 @@ final class Queues {
     private SendRules sends = new SendRules(this);
 
     /**
-     * Before that time, {@link #pass} has nothing to do. Not part of the state: a restored one finds it again with its
-     * first entry.
+     * {@link #processDue} has nothing to do before this time. Not part of the replicated state: it is recomputed on the
+     * first entry after a restore.
      */
     private long nothingDueBefore;
 
-    /** The queues that the batch being applied has changed. */
+    /** The queues changed by the current batch. */
     final Set<Queue> touched = new LinkedHashSet<>();
 
-    /** @param byLevel {@link Rules#of}, but for tests */
+    /**
+     * @param byLevel {@link Rules#of}, except in tests
+     */
     Queues(int maxQueues, int level, IntFunction<Rules> byLevel) {
         this.maxQueues = maxQueues;
         this.level = level;
@@ -88,7 +87,7 @@ final class Queues {
         return rules;
     }
 
-    /** Applies the rules of this level from now on. It is higher than the one before. */
+    /** Switches to the rules of a higher level. */
     void reach(int newLevel) {
         if (level == CommandCodec.FIRST_LEVEL) {
             byName.values().forEach(Queue::secondLevel);
@@ -115,7 +114,7 @@ final class Queues {
         return byName.values();
     }
 
-    /** How many dead letters there are. */
+    /** Returns the number of dead letters in all queues. */
     long dead() {
         long dead = 0;
         for (Queue queue : byName.values()) {
@@ -166,7 +165,7 @@ final class Queues {
         return command.apply(queue, context);
     }
 
-    /** Applies the command of a client, or gives the first answer again. */
+    /** Applies a client command, or returns its original result if it is a retry. */
     private Result once(ClientCommand command, BatchContext context) {
         Result first = clients.answer(command);
         if (first != null) {
@@ -177,7 +176,7 @@ final class Queues {
         return result;
     }
 
-    /** See {@link QueueState#asOfNow}. */
+    /** See {@link QueueState#revalidate}. */
     Result asOfNow(Result kept) {
         if (!(kept instanceof Result.Leased leased) || leased.count() == 0) {
             return kept;
@@ -195,7 +194,7 @@ final class Queues {
                 : command.withoutQueue(context);
     }
 
-    /** Keeps the secret that a lease proposes, if there is none yet. */
+    /** Adopts the secret proposed by a lease, if there is none yet. */
     void learn(long newSecret, ChangeRuns runs) {
         if (secret == 0 && newSecret > 0) {
             secret = newSecret;
@@ -203,7 +202,7 @@ final class Queues {
         }
     }
 
-    /** Ends what lasts for a time: leases, delays and lives of messages, and what is known of older sends and acks. */
+    /** Expires everything that is due: leases, delays, TTLs, idempotency keys and records of settled deliveries. */
     private void pass(long index, long time, DeliveryRules deliveries) {
         settled.pass(index, time, rules.limits().settledLeaving());
         for (Queue queue : byName.values()) {
@@ -215,7 +214,7 @@ final class Queues {
         nothingDueBefore = nextDue();
     }
 
-    /** A queue in which a lease or a delay should have ended by that time, or null. */
+    /** Returns a queue with a lease or delay that is due by the given time, or null. */
     @Nullable
     Queue due(long time) {
         if (time >= nothingDueBefore) {
@@ -228,7 +227,7 @@ final class Queues {
         return null;
     }
 
-    /** When the next lease or delay ends, or the next message expires; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
     long nextDue() {
         long next = Long.MAX_VALUE;
         for (Queue queue : byName.values()) {
@@ -237,12 +236,12 @@ final class Queues {
         return next;
     }
 
-    /** See {@link QueueState#restored}. */
+    /** See {@link QueueState#onRestoredFromBackup}. */
     void restored(long time) {
         nextUid += LOST_IDS;
         idFloor += LOST_IDS;
         byName.values().forEach(queue -> queue.skipIds(LOST_IDS));
-        if (secret != 0) { // a number that nobody can guess who does not know the one before
+        if (secret != 0) { // derive a secret that cannot be guessed without the previous one
             long mixed = (secret ^ time) * 0x9E3779B97F4A7C15L;
             mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
             secret = 1 + ((mixed ^ (mixed >>> 32)) >>> 2);
@@ -266,9 +265,11 @@ final class Queues {
         byName.values().forEach(queue -> queue.write(out, level));
     }
 
-    /** @param version of the snapshot */
+    /**
+     * @param version the snapshot version
+     */
     static Queues read(WireReader in, int version, IntFunction<Rules> byLevel) {
-        int maxQueues = (int) in.getVarint(0, Integer.MAX_VALUE, "most queues allowed");
+        int maxQueues = (int) in.getVarint(0, Integer.MAX_VALUE, "maximum number of queues");
         int level = InterimLevels.has(version) ? CommandCodec.SECOND_LEVEL : version;
         Queues queues = new Queues(maxQueues, level, byLevel);
         InterimLevels interim = InterimLevels.has(version) ? new InterimLevels(queues.settled) : null;
@@ -303,7 +304,7 @@ final class Queues {
         return queues;
     }
 
-    /** A new queue, or null when there are as many as there may be. */
+    /** Creates a queue, or returns null if the limit on queues has been reached. */
     @Nullable
     Queue create(String name) {
         if (byName.size() >= maxQueues) {
@@ -324,12 +325,12 @@ final class Queues {
         queue.drop(runs);
     }
 
-    /** Whether so many more queues may be created. */
+    /** Whether {@code more} additional queues may be created. */
     boolean hasRoomFor(int more) {
         return byName.size() + more <= maxQueues;
     }
 
-    /** Tells the figures of the queues that the batch changed. Also finds out when something ends next. */
+    /** Publishes the stats of the queues that the batch changed, and updates the next due time. */
     private void tellFigures(Changes changes) {
         nothingDueBefore = Math.min(nothingDueBefore, Math.min(settled.nextDue(), sends.keys.noneOverBefore));
         for (Queue queue : touched) {

@@ -4,11 +4,12 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 
 /**
- * The messages of a queue that were never delivered: a range of ids, with sums in a {@link Backlog}, however many there
- * are. Some ids within the range are apart: their messages are tracked, or have left. The first id is never apart.
+ * The never-delivered messages of a queue, stored as a range of ids with totals in a {@link Backlog}, regardless of
+ * their number. Some ids in the range are holes: their messages are tracked or have been removed. The first id is never
+ * a hole.
  */
 final class Range {
-    /** Added to the number of ids apart in a snapshot if some messages expire. */
+    /** Added to the hole count in a snapshot if any message has a TTL. */
     private static final long SOME_EXPIRE = 1L << 32;
 
     private long firstId;
@@ -16,8 +17,8 @@ final class Range {
     private final IdRuns apart = new IdRuns();
 
     /**
-     * Ids of the queue that no message ever had: see {@link #skip}. Those within the range are apart, too, but have no place
-     * in the backlog. Few runs, and none is ever forgotten.
+     * Ids that were never assigned to a message: see {@link #skip}. Those within the range are holes too, but have no
+     * position in the backlog. There are few runs, and they are kept forever.
      */
     final IdRuns skipped = new IdRuns();
 
@@ -32,7 +33,7 @@ final class Range {
         return firstId;
     }
 
-    /** The id of the next message. */
+    /** Returns the id of the next message sent. */
     long nextId() {
         return firstId + backlog.messages() + skippedWithin();
     }
@@ -41,7 +42,7 @@ final class Range {
         return skipped.count() - skipped.before(firstId);
     }
 
-    /** The next messages get ids that are so much larger. */
+    /** Advances the next id by {@code ids}. */
     void skip(long ids) {
         long from = nextId();
         skipped.add(from, ids);
@@ -49,12 +50,12 @@ final class Range {
         passThoseApart();
     }
 
-    /** Whether a message with this id may have left the range. */
+    /** Whether the id precedes the range and was not skipped, so that a message may have had it. */
     boolean hasPassed(long id) {
         return id < firstId && skipped.passed(id) == id;
     }
 
-    /** The place of that id in the backlog. */
+    /** Returns the position of the id in the backlog. */
     private long place(long id) {
         return id - firstId - (skipped.before(id) - skipped.before(firstId));
     }
@@ -63,7 +64,7 @@ final class Range {
         return backlog.messages() == 0;
     }
 
-    /** How many messages there are. */
+    /** Returns the number of messages. */
     long count() {
         return backlog.messages() + skippedWithin() - apart.count();
     }
@@ -77,8 +78,8 @@ final class Range {
     }
 
     /**
-     * @param expires cluster time, 0 for never
-     * @param life its time to live
+     * @param expires the expiry time in cluster time, or 0 for never
+     * @param ttl the message's time to live
      */
     void add(long size, long sentAtMillis, long expires, long life, boolean exactly) {
         if (expires > 0) {
@@ -87,7 +88,7 @@ final class Range {
         backlog.add(size, sentAtMillis, exactly);
     }
 
-    /** Adds the id of a tracked message. */
+    /** Appends a hole for a tracked message. */
     void addApart(long sentAtMillis, boolean exactly) {
         apart.add(nextId(), 1);
         backlog.addApart(sentAtMillis, exactly);
@@ -104,21 +105,21 @@ final class Range {
         lifetimes.passed(firstId);
     }
 
-    /** How many messages from the head on may leave together at that time. */
+    /** Returns how many messages at the head can be removed as one run at the given time. */
     int head(int max, long maxBytes, long time) {
         int count = (int) Math.min(max, Math.min(neighbours(), Math.max(0, lifetimes.firstOver(time) - firstId)));
         return count > 1 && maxBytes > 0 ? (int) Math.max(1, backlog.within(count, maxBytes)) : count;
     }
 
-    /** How many messages from the head on have consecutive ids. */
+    /** Returns the number of messages with consecutive ids at the head. */
     long neighbours() {
         return apart.isEmpty() ? backlog.messages() : apart.first() - firstId;
     }
 
     /**
-     * Removes that message from the range, and returns it as a tracked one.
+     * Removes the message from the range and returns it as a tracked message.
      *
-     * @param where its body is
+     * @param location the location of its body
      */
     Tracked track(long id, StoredMessage where) {
         long expires = lifetimes.of(id);
@@ -128,27 +129,27 @@ final class Range {
         return message;
     }
 
-    /** When that message expires; 0 for never. */
+    /** Returns the message's expiry time, or 0 for never. */
     long expires(long id) {
         return lifetimes.of(id);
     }
 
-    /** When the next message expires; {@link Long#MAX_VALUE} if none ever does. */
+    /** Returns when the next message expires, or {@link Long#MAX_VALUE} for never. */
     long nextDue() {
         return lifetimes.nextDue();
     }
 
-    /** The first message that has expired by that time, or {@link Long#MAX_VALUE}. */
+    /** Returns the first message that has expired by {@code time}, or {@link Long#MAX_VALUE}. */
     long firstExpired(long time) {
         long first = lifetimes.firstOver(time);
         while (first < Long.MAX_VALUE && apart.passed(Math.max(first, firstId)) >= lifetimes.end(first)) {
-            lifetimes.forget(first); // all of these have left
+            lifetimes.forget(first); // all of its messages have been removed
             first = lifetimes.firstOver(time);
         }
         return first == Long.MAX_VALUE ? first : apart.passed(Math.max(first, firstId));
     }
 
-    /** How many neighbours, from this one on, expire together with it. */
+    /** Returns how many consecutive messages, starting with this one, expire together. */
     long expiringWith(long id) {
         return Math.min(lifetimes.end(id), apart.next(id)) - id;
     }
@@ -157,12 +158,12 @@ final class Range {
         return id >= firstId && id < nextId() && apart.passed(id) == id;
     }
 
-    /** The first message from this id on; there may be none before {@link #nextId}. */
+    /** Returns the first message id at or after {@code id}; at least {@link #nextId} if there is none. */
     long next(long id) {
         return apart.passed(Math.max(id, firstId));
     }
 
-    /** Removes {@code count} neighbours from this id on, and returns their bytes. */
+    /** Removes {@code count} consecutive messages starting at {@code id}, and returns their bytes. */
     long remove(long id, long count) {
         long before = backlog.bytes();
         if (id == firstId) {
@@ -176,7 +177,7 @@ final class Range {
         return before - backlog.bytes();
     }
 
-    /** The queue is deleted. */
+    /** Releases the resources of a deleted queue. */
     void drop() {
         backlog.drop();
     }
@@ -190,9 +191,9 @@ final class Range {
     }
 
     /**
-     * Writes what is not there at level 1: varint number of ids apart, plus 2^32 if some messages expire; the distance of
-     * each id from the one before, less 1; if some expire, what {@link Lifetimes#write} writes. From level 6 on:
-     * {@link IdRuns#writeRuns}, and a flag whether some expire.
+     * Writes the fields added after level 1: varint hole count, plus 2^32 if any message has a TTL; each hole's
+     * distance from the previous one, minus 1; and {@link ExpiryIndex#write} if any message has a TTL. From level 6 on,
+     * the holes are written by {@link IdRuns#writeRuns}, followed by the TTL flag.
      */
     void write(WireWriter out, int level) {
         if (level >= CommandCodec.THIRD_LEVEL) {
@@ -211,16 +212,16 @@ final class Range {
         apart.write(out, firstId);
     }
 
-    /** Reads {@link #skipped}, before everything else. */
+    /** Reads {@link #skipped}. Must be called before {@link #read}. */
     void readSkipped(WireReader in) {
         skipped.readRuns(in, 0, Long.MAX_VALUE / 2);
         boolean inOrder = skipped.passed(firstId) == firstId && nextId() >= firstId;
         if (!inOrder || skipped.before(nextId()) < skipped.count()) {
-            throw in.malformed("ids that no message had, but behind the last one");
+            throw in.malformed("skipped ids beyond the last message");
         }
     }
 
-    /** Reads what {@link #write} wrote. */
+    /** Reads the output of {@link #write}. */
     void read(WireReader in, int level) {
         boolean some;
         if (level >= CommandCodec.THIRD_LEVEL) {
@@ -231,7 +232,7 @@ final class Range {
         }
         if (skipped.runs().stream()
                 .anyMatch(run -> run.getKey() > firstId && apart.passed(run.getKey()) < run.getValue())) {
-            throw in.malformed("messages with ids that no message had");
+            throw in.malformed("messages with skipped ids");
         }
         backlog.readApart(apart, this::place);
         if (some) {
@@ -239,17 +240,17 @@ final class Range {
         }
     }
 
-    /** Returns whether some expire. */
+    /** Reads the holes in the format before level 6, and returns whether any message has a TTL. */
     private boolean readEach(WireReader in) {
-        long marked = in.getVarint(0, SOME_EXPIRE + Integer.MAX_VALUE, "number of messages apart");
+        long marked = in.getVarint(0, SOME_EXPIRE + Integer.MAX_VALUE, "number of holes");
         long count = marked & (SOME_EXPIRE - 1);
         if (count > in.remaining()) {
-            throw in.malformed(count + " messages apart");
+            throw in.malformed(count + " holes in the range");
         }
         long previous = firstId;
         for (long i = 0; i < count; i++) {
             if (previous >= nextId() - 1) {
-                throw in.malformed("more messages apart than there are");
+                throw in.malformed("more holes than messages");
             }
             previous += 1 + in.getVarint(0, nextId() - 2 - previous, "distance of an id");
             apart.add(previous, 1);

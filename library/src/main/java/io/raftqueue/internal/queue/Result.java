@@ -3,38 +3,38 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.List;
 
-/** The result of a command. It refers to bodies, but never has them. */
+/** The result of a command. It may refer to bodies but never contains them. */
 public sealed interface Result {
-    /** Ids {@code firstId … firstId+count-1} of a send. */
+    /** The ids {@code firstId … firstId+count-1} assigned to a send. */
     record Sent(long firstId, int count) implements Result {}
 
     /**
-     * The removed messages {@code firstId … firstId+count-1} of the queue with that uid; count 0 when empty. The log
-     * has their bodies as {@code firstBody … firstBody+count-1} of {@code bodyQueue}: the same uid and ids, unless they
-     * were put back once.
+     * The taken messages {@code firstId … firstId+count-1}; the count is 0 if the queue was empty. Their bodies are
+     * {@code firstBody … firstBody+count-1} of {@code bodyQueue} in the log, which equal the queue's uid and the ids
+     * unless the messages were returned earlier.
      */
     record Taken(long queueUid, long firstId, int count, long bodyQueue, long firstBody) implements Result {
-        /** For messages that were never put back. */
+        /** Creates a result for messages that were never returned. */
         public Taken(long queueUid, long firstId, int count) {
             this(queueUid, firstId, count, queueUid, firstId);
         }
 
-        /** Whether the bodies are where the sends left them. */
+        /** Whether the bodies are at their original log locations. */
         boolean neverPutBack() {
             return bodyQueue == queueUid && firstBody == firstId;
         }
     }
 
-    /** How many messages were put back: not those from before a purge, or of a deleted queue. */
+    /** The number of messages returned. Messages taken before a purge, or from a deleted queue, are not returned. */
     record PutBack(int count) implements Result {}
 
     /**
-     * The leased messages {@code firstId … firstId+count-1}, with their bodies as in {@link Taken}; count 0 when none
-     * is ready.
+     * The leased messages {@code firstId … firstId+count-1}, with their bodies located as in {@link Taken}; the count
+     * is 0 if none was ready.
      *
-     * @param deliveryCount how often each was delivered, this time included
-     * @param entry of these deliveries, see {@link DeliveryCommand.Delivery}
-     * @param leaseMillis how long the lease lasts from the time of that entry
+     * @param deliveryCount the delivery count of each message, including this delivery
+     * @param entry identifies these deliveries: see {@link DeliveryCommand.Delivery}
+     * @param leaseMillis the lease duration, measured from the time of that entry
      */
     record Leased(
             long queueUid,
@@ -50,8 +50,8 @@ public sealed interface Result {
     /**
      * The result of a command that settles deliveries.
      *
-     * @param stale positions in the command, ascending, of the deliveries for which nothing was done: the message was
-     *     delivered again, became a dead letter, or has left
+     * @param stale the ascending positions in the command of the deliveries that were ignored, because the message has
+     *     been redelivered, dead-lettered or removed
      */
     record Settled(List<Integer> stale) implements Result {
         public Settled {
@@ -59,10 +59,10 @@ public sealed interface Result {
         }
     }
 
-    /** How many dead letters are ready again. */
+    /** The number of dead letters requeued. */
     record Requeued(int count) implements Result {}
 
-    /** The ids of messages that were sent together, one by one: some may have been sent before. */
+    /** The individual ids of messages sent together. A duplicate has the id of its original send. */
     record SentEach(List<Long> ids) implements Result {
         public SentEach {
             ids = List.copyOf(ids);
@@ -79,9 +79,9 @@ public sealed interface Result {
     record Deleted(boolean existed) implements Result {}
 
     /**
-     * Nothing was changed.
+     * The command was rejected and changed nothing.
      *
-     * @param at the place of the message that is the cause, from 0; -1 if it is none of several
+     * @param at the zero-based position of the offending message, or -1 if no particular one of several is at fault
      */
     record Refused(Refusal why, int at) implements Result {
         public Refused(Refusal why) {
@@ -95,20 +95,23 @@ public sealed interface Result {
         NO_SUCH_QUEUE(3),
         /** A leased message cannot be deleted. */
         LEASED(4),
-        /** The key was sent with another content, or the ack with other sends. */
+        /** The idempotency key was used with different content, or the ack with different sends. */
         KEY_REUSED(5),
-        /** No more keys can be kept. */
+        /** The limit on idempotency keys has been reached. */
         TOO_MANY_KEYS(6),
-        /** A message would expire before it can be received; from level 6 on. */
+        /** A message would expire before it can be delivered. Used from level 6 on. */
         EXPIRES_FIRST(7),
-        /** The session of a client is not known: only its first request begins one. */
+        /** The client session is unknown, and only a first request can open one. */
         NO_SUCH_SESSION(8),
-        /** The client asked something later since, or the answer to this request is not kept any more. */
+        /** The client has since sent a later request, or the result of this one is no longer cached. */
         REQUEST_OVER(9),
-        /** A later command of the same request was applied before this one came: it never is, so that their order holds. */
+        /**
+         * A later command of the same request was applied first. This one is never applied, so that their order is
+         * preserved.
+         */
         PASSED_OVER(10);
 
-        /** Its number in the wire format. */
+        /** The number used in the wire format. */
         private final int number;
 
         Refusal(int number) {

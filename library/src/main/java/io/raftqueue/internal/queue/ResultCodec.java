@@ -9,18 +9,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wire format of the results of one batch, as the state keeps them for its sessions:
+ * The wire format of one batch's results, as cached in sessions:
  *
  * <pre>
  * version   byte     1
- * results   varint   how many
- * runs      until that many are read:
- *             tag    byte, and the fields of that result: see the table
- *             varint how many more results like this one follow: Sent, Taken and Leased with the ids that come next,
- *             all others equal
+ * results   varint   count
+ * runs      until that many results are read:
+ *             tag    byte, followed by the result's fields: see the table
+ *             varint number of further results in the run: Sent, Taken and Leased continue with the next ids,
+ *             all others repeat
  * </pre>
  *
- * Runs are as long as they can be, so that the answer of 64 sends in a row takes a few bytes.
+ * Runs are maximal, so the results of 64 consecutive sends take a few bytes.
  */
 public final class ResultCodec {
     public static final int VERSION = 1;
@@ -95,12 +95,12 @@ public final class ResultCodec {
             .add(
                     Result.Refused.class,
                     (refused, out) -> out.putByte(refused.why().number()).putVarint(refused.at()),
-                    in -> new Result.Refused(Result.Refusal.read(in), in.getSmallNumber("place of a message")));
+                    in -> new Result.Refused(Result.Refusal.read(in), in.getSmallNumber("position of a message")));
 
-    /** The tag of a {@link Result.Taken} whose messages had been put back before. */
+    /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;
 
-    /** The tag of a {@link Result.Refused} that names a message. */
+    /** The tag of a {@link Result.Refused} that identifies a message. */
     private static final int REFUSED_MESSAGE = 14;
 
     private ResultCodec() {}
@@ -138,7 +138,7 @@ public final class ResultCodec {
         while (results.size() < count) {
             Result first = read(in);
             if (previous != null && first.equals(ResultRuns.following(previous, 1))) {
-                throw in.malformed("a run of results cut in two");
+                throw in.malformed("a run of results that is not maximal");
             }
             int more = (int) in.getVarint(0, count - results.size() - 1, "length of a run of results");
             previous = ResultRuns.following(first, more);
@@ -158,7 +158,7 @@ public final class ResultCodec {
         return result instanceof Result.Taken taken && !taken.neverPutBack() ? TAKEN_AGAIN : RESULTS.tag(result);
     }
 
-    /** Writes one result by itself. */
+    /** Writes a single result. */
     static void write(Result result, WireWriter out) {
         int tag = tag(result);
         out.putByte(tag);
@@ -169,7 +169,7 @@ public final class ResultCodec {
         int tag = in.getByte();
         Result result = RESULTS.read(tag, in);
         if (tag(result) != tag) {
-            throw in.malformed("a result of tag " + tag(result) + " spelled with tag " + tag);
+            throw in.malformed("a result of tag " + tag(result) + " encoded with tag " + tag);
         }
         return result;
     }
@@ -208,7 +208,7 @@ public final class ResultCodec {
         List<Integer> stale = new ArrayList<>(count);
         int previous = -1;
         for (int i = 0; i < count; i++) {
-            previous += 1 + (int) in.getVarint(0, DeliveryCommand.MOST - 2L - previous, "distance of a place");
+            previous += 1 + (int) in.getVarint(0, DeliveryCommand.MOST - 2L - previous, "position delta");
             stale.add(previous);
         }
         return new Result.Settled(stale);

@@ -7,21 +7,21 @@ import java.util.RandomAccess;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Results as {@link ResultCodec} writes them: runs of results that follow from their first one. A run takes the same
- * few bytes however long it is, so a few bytes that were read never take much memory.
+ * A run-length encoded list of results, as written by {@link ResultCodec}. A run takes constant space, so a small input
+ * never decodes to a large object.
  */
 final class ResultRuns extends AbstractList<Result> implements RandomAccess {
     /**
-     * The results {@code from, from + 1, …} of the list, up to the next run.
+     * The results at {@code from, from + 1, …}, up to the next run.
      *
-     * @param first the one at {@code from}
+     * @param first the result at {@code from}
      */
     private record Run(int from, Result first) {}
 
     private final List<Run> runs = new ArrayList<>();
     private int size;
 
-    /** The result {@code ahead} places behind this one in a run; null when there can be none. */
+    /** Returns the result {@code offset} positions after this one in a run, or null if its ids would overflow. */
     static @Nullable Result following(Result result, int ahead) {
         if (result instanceof Result.Sent sent) {
             long id = sent.firstId() + (long) sent.count() * ahead;
@@ -52,7 +52,7 @@ final class ResultRuns extends AbstractList<Result> implements RandomAccess {
         return result;
     }
 
-    /** All results of the run must exist, see {@link #following}. */
+    /** Appends a run. All of its results must exist: see {@link #following}. */
     void addRun(Result first, int length) {
         runs.add(new Run(size, first));
         size += length;

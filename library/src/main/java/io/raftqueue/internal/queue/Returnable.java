@@ -8,18 +8,21 @@ import java.util.LinkedHashSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Which taken messages may still be put back: none from before a purge. */
+/** Tracks which taken messages may still be returned to the queue. Those from before a purge may not. */
 final class Returnable {
-    /** From this number of older ones on, twice as many and this are written. */
+    /** The threshold from which the count of older ids is written as twice the sum of the count and this value. */
     private static final int MANY = 1_024;
 
-    /** The first id that is not from before the last purge. */
+    /** The first id after the last purge. */
     private long from;
 
-    /** The last older ones that may still be put back: they were dead letters at the purge, and were taken after it. */
+    /**
+     * The most recent older ids that may still be returned: they were dead letters during the purge and were taken
+     * after it.
+     */
     private final LinkedHashSet<Long> older = new LinkedHashSet<>();
 
-    /** From level 6 on, all messages that were dead letters at the purge; null before. */
+    /** From level 6 on, all messages that were dead letters during the purge; null before level 6. */
     private @Nullable IdRuns survivors;
 
     boolean has(long id) {
@@ -41,7 +44,9 @@ final class Returnable {
         older.remove(id);
     }
 
-    /** @param left the messages that are still there, in order */
+    /**
+     * @param remaining the messages that survived the purge, in order
+     */
     void purged(long newFrom, Collection<Tracked> left) {
         from = newFrom;
         older.clear();
@@ -54,7 +59,7 @@ final class Returnable {
         return dead;
     }
 
-    /** Level 6 begins. */
+    /** Switches to the rules of level 6. */
     void thirdLevel(Collection<Tracked> there) {
         TreeSet<Long> all = new TreeSet<>(older);
         there.stream().filter(message -> message.id < from && !message.purged).forEach(message -> all.add(message.id));
@@ -65,9 +70,8 @@ final class Returnable {
     }
 
     /**
-     * varint first id that may come back, varint number of older ones that may (from 1,024 on, 2,048 and twice the
-     * number), the older ids. From level 6 on: varint first id that may come back, the older ones as
-     * {@link IdRuns#writeRuns} writes them.
+     * Writes the first returnable id as a varint, a varint count of older returnable ids (from 1,024 on, 2,048 plus
+     * twice the count), and those ids. From level 6 on, the older ids are written by {@link IdRuns#writeRuns} instead.
      */
     void write(WireWriter out) {
         out.putVarint(from);
@@ -80,30 +84,30 @@ final class Returnable {
     }
 
     /**
-     * @param most the largest possible first id
-     * @param runs from level 6 on
-     * @param interim at {@link InterimLevels}, what the last taken messages had follows if the number is odd or over 1,024; else
-     *     null
+     * @param limit the largest valid first id
+     * @param runs true from level 6 on
+     * @param interim at {@link InterimLevels}, receives the recent takes that follow if the count is odd or above
+     *     1,024; otherwise null
      */
     static Returnable read(WireReader in, long queueUid, long most, boolean runs, @Nullable LastTaken interim) {
         Returnable returnable = new Returnable();
-        returnable.from = in.getVarint(0, most, "first id that may come back");
+        returnable.from = in.getVarint(0, most, "first returnable id");
         if (runs) {
             IdRuns survivors = new IdRuns();
             survivors.readRuns(in, 0, returnable.from);
             returnable.survivors = survivors;
             return returnable;
         }
-        int marked = (int) in.getVarint(0, Integer.MAX_VALUE, "number of older messages that may come back");
+        int marked = (int) in.getVarint(0, Integer.MAX_VALUE, "number of older returnable ids");
         boolean many = marked >= 2 * MANY;
         boolean known = many ? marked % 2 == 1 : marked >= MANY;
         int count = many ? marked / 2 - MANY : marked % MANY;
         if ((many && count < MANY) || (known && interim == null)) {
-            throw in.malformed("the number of older messages that may come back, written as " + marked);
+            throw in.malformed("invalid number of older returnable ids: " + marked);
         }
         for (int i = 0; i < count; i++) {
             if (!returnable.older.add(in.getVarint(1, returnable.from, "id"))) {
-                throw in.malformed("an id that may come back twice");
+                throw in.malformed("a duplicate returnable id");
             }
         }
         if (known && interim != null) {

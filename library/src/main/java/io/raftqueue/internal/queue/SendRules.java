@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of sends, also of those that are stored only once: with a key, or with an ack. */
+/** Applies the rules for sends, including idempotent ones: those with a key or with an ack. */
 final class SendRules {
     private final Queues queues;
     final Keys keys;
@@ -21,7 +21,7 @@ final class SendRules {
         this.keys = keys;
     }
 
-    /** Sends all or none. */
+    /** Sends the messages atomically. */
     Result sendAll(Queue queue, List<MessageBody> messages, BatchContext batch) {
         long bytes = 0;
         for (MessageBody message : messages) {
@@ -37,13 +37,13 @@ final class SendRules {
         return new Result.Sent(firstId, messages.size());
     }
 
-    /** Sends those whose key is not known, all or none. */
+    /** Atomically sends the messages that are not duplicates. */
     Result sendEach(Queue queue, SendingCommand.SendEach command, BatchContext batch) {
         long time = batch.time;
         long bytes = 0;
         int fresh = 0;
         int expiresFirst = -1;
-        Map<String, Long> newKeys = new TreeMap<>(); // with the hashes of their contents, which cost time
+        Map<String, Long> newKeys = new TreeMap<>(); // caches the content fingerprints, which are expensive to compute
         for (int i = 0; i < command.bodies(); i++) {
             SendingCommand.Sending each = command.sendings().get(i);
             MessageBody message = each.message();
@@ -94,7 +94,7 @@ final class SendRules {
         return key == null ? null : keys.find(queue, key, time);
     }
 
-    /** Sends a message unless its key was sent before, even in the same command. Returns the message's id. */
+    /** Sends a message unless its key was already used, even earlier in the same command. Returns the message's id. */
     private long send(
             Queue queue, SendingCommand.Sending sending, Map<String, Long> newKeys, int slot, BatchContext batch) {
         long time = batch.time;
@@ -114,7 +114,7 @@ final class SendRules {
         return id;
     }
 
-    /** Acknowledges a delivery and sends, all or nothing. If the command is repeated, only the first one counts. */
+    /** Atomically acknowledges a delivery and sends messages. Idempotent. */
     Result ackAndSend(Queue queue, SendingCommand.AckAndSend command, BatchContext batch) {
         Result before = repeated(command);
         if (before != null) {
@@ -142,7 +142,7 @@ final class SendRules {
         return command.mark(queues.rules().marksTraces());
     }
 
-    /** The result of the same ack before, even if its queue was deleted since; null if this is the first. */
+    /** Returns the result for a retried ack, even if its queue has been deleted; null if this is the first attempt. */
     @Nullable
     Result repeated(SendingCommand.AckAndSend command) {
         SettledDeliveries.Sent before = queues.settled.sent(command.queueUid(), command.delivery());
@@ -160,7 +160,8 @@ final class SendRules {
             target = queues.create(to.queue());
         }
         if (target == null) {
-            throw new IllegalStateException("no room for queue " + to.queue() + ", though there was some");
+            throw new IllegalStateException(
+                    "cannot create queue " + to.queue() + " although the queue limit was checked");
         }
         queues.touched.add(target);
         long id = target.nextId();
@@ -169,7 +170,7 @@ final class SendRules {
         return id;
     }
 
-    /** Why these messages cannot all be sent, or null. The acknowledged message makes room for them. */
+    /** Returns why the messages cannot all be sent, or null. The acknowledged message frees capacity for them. */
     private @Nullable Refusal refusal(Queue queue, Tracked done, SendingCommand.AckAndSend command) {
         TreeMap<String, List<MessageBody>> byQueue = new TreeMap<>();
         for (SendingCommand.To to : command.sends()) {

@@ -12,11 +12,11 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sends with options for each message, or together with an ack. */
+/** Sends with per-message options, or combined with an ack. */
 public sealed interface SendingCommand extends Command {
     /**
-     * Sends messages, all or none. One whose key was sent to this queue within its window is not sent again: it is the same
-     * message, with the same id.
+     * Sends messages atomically. A message whose idempotency key was used on this queue within the deduplication window
+     * is not stored again and receives the original id.
      */
     record SendEach(String queue, List<Sending> sendings) implements SendingCommand {
         public SendEach {
@@ -54,7 +54,7 @@ public sealed interface SendingCommand extends Command {
             List<Sending> few = new ArrayList<>();
             List<MessageBody> messages = bodies.next(count, in, (message, at) -> {
                 var sending = new Sending(message, times[2 * at], times[2 * at + 1]);
-                if (count <= CommandCodec.FEW) { // else this only checks it
+                if (count <= CommandCodec.FEW) { // otherwise the object is created only for validation
                     few.add(sending);
                 }
             });
@@ -89,10 +89,10 @@ public sealed interface SendingCommand extends Command {
     }
 
     /**
-     * One message that is sent.
+     * One message to send, with its options.
      *
-     * @param delayMillis how long it waits before it is ready; -1: as the queue's setting says
-     * @param timeToLiveMillis how long after its send it expires, 0 for never; -1: as the queue's setting says
+     * @param delayMillis the delay before it becomes ready; -1 to use the queue's setting
+     * @param timeToLiveMillis its TTL from the send, or 0 for none; -1 to use the queue's setting
      */
     record Sending(MessageBody message, long delayMillis, long timeToLiveMillis) {
         public Sending {
@@ -110,10 +110,10 @@ public sealed interface SendingCommand extends Command {
         }
     }
 
-    /** Acknowledges a message and sends others, in one step: all together or not at all. */
+    /** Atomically acknowledges a message and sends others. */
     record AckAndSend(String queue, long queueUid, Delivery delivery, List<To> sends)
             implements SendingCommand, OfDeliveries {
-        /** The most messages that can be sent with one ack. */
+        /** The maximum number of messages sent with one ack. */
         public static final int MOST_SENDS = 100;
 
         public AckAndSend {
@@ -129,7 +129,7 @@ public sealed interface SendingCommand extends Command {
             return List.of(delivery);
         }
 
-        /** The timed format also has the delay and the time to live of each message. */
+        /** The timed format adds the delay and TTL of each message. */
         @Override
         public CommandTag tag() {
             return sends.stream().anyMatch(To::hasTimes) ? CommandTag.ACK_AND_SEND_TIMED : CommandTag.ACK_AND_SEND;
@@ -189,9 +189,9 @@ public sealed interface SendingCommand extends Command {
         }
 
         /**
-         * A hash of the sends, to check that a repeated command has the same ones.
+         * Returns a hash of the sends, used to check that a retried command has the same ones.
          *
-         * @param traces see {@link MessageBody#mark}
+         * @param includeTraceHeaders see {@link MessageBody#fingerprint}
          */
         long mark(boolean traces) {
             long mark = 0;
@@ -210,7 +210,7 @@ public sealed interface SendingCommand extends Command {
             return batch.sends.ackAndSend(queue, this, batch);
         }
 
-        /** Repeats the first answer, which may have been lost, even if the queue was deleted since. */
+        /** Returns the original result, which may have been lost, even if the queue has been deleted since. */
         @Override
         public Result withoutQueue(BatchContext batch) {
             Result before = batch.sends.repeated(this);
@@ -218,9 +218,9 @@ public sealed interface SendingCommand extends Command {
         }
     }
 
-    /** A message for a queue. */
+    /** A message and its target queue. */
     record To(String queue, Sending sending) {
-        /** With the delay and the time to live of that queue's settings. */
+        /** Uses the target queue's default delay and TTL. */
         public To(String queue, MessageBody message) {
             this(queue, new Sending(message, -1, -1));
         }

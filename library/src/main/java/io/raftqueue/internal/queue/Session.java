@@ -9,12 +9,12 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How far the batches of one member have been applied, and the answers to the last of them. */
+/** Tracks the last applied batch of one member, and caches the results of its recent batches. */
 final class Session {
     private long epoch;
     private long lastSerial;
 
-    /** Encoded, oldest first; the last one answers {@link #lastSerial}. */
+    /** Encoded results, oldest first; the last element belongs to {@link #lastSerial}. */
     private final ArrayDeque<byte[]> answers = new ArrayDeque<>();
 
     private int answerBytes;
@@ -31,7 +31,7 @@ final class Session {
         return lastSerial;
     }
 
-    /** Begins a new epoch, after a start of the member or its removal: nobody will ask for older answers. */
+    /** Starts a new epoch after the member restarts or is removed. Older results are no longer needed. */
     void begin(long newEpoch) {
         epoch = newEpoch;
         lastSerial = 0;
@@ -44,7 +44,7 @@ final class Session {
         keep(ResultCodec.encode(results));
     }
 
-    /** The results of that serial in the current epoch, or null when they are not kept. */
+    /** Returns the results for a serial in the current epoch, or null if they are not cached. */
     @Nullable
     List<Result> answer(long serial) {
         long back = lastSerial - serial;
@@ -58,7 +58,7 @@ final class Session {
         return ResultCodec.decode(newestFirst.next());
     }
 
-    /** The results of all kept answers, oldest first. */
+    /** Returns all cached results, oldest first. */
     List<Result> keptResults() {
         List<Result> kept = new ArrayList<>();
         answers.forEach(answer -> kept.addAll(ResultCodec.decode(answer)));
@@ -79,18 +79,18 @@ final class Session {
         Session session = new Session(in.getVarint(0, Long.MAX_VALUE, "epoch"));
         session.lastSerial = in.getVarint(0, Long.MAX_VALUE, "last serial");
         int most = (int) Math.min(QueueState.KEPT_ANSWERS, session.lastSerial);
-        int answers = in.getCount(Math.min(1, most), most, 2, "number of kept answers");
+        int answers = in.getCount(Math.min(1, most), most, 2, "number of cached results");
         for (int i = 0; i < answers; i++) {
-            byte[] answer = in.getBytes("kept answer");
+            byte[] answer = in.getBytes("cached result");
             try {
                 ResultCodec.decode(answer);
             } catch (MalformedBytesException e) {
-                throw in.malformed("kept answer that ends here: " + e.getMessage());
+                throw in.malformed("cached result that ends here: " + e.getMessage());
             }
             session.keep(answer);
         }
         if (session.answers.size() != answers) {
-            throw in.malformed("more kept answers than the bounds allow");
+            throw in.malformed("more cached results than the limits allow");
         }
         return session;
     }

@@ -3,43 +3,41 @@ package io.raftqueue.internal.queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replicated setting of a queue: a number within bounds. Times are in milliseconds. A new setting takes the next
- * number and the newest level, or the next level if a release already reads that one.
+ * A replicated queue setting: a bounded number. Durations are in milliseconds. A new setting takes the next number and
+ * the newest level, or the next level if the newest has already been released.
  */
 public enum Setting {
-    /** The most ready, leased and delayed messages together; 0: no limit. */
+    /** The maximum total of ready, leased and delayed messages; 0 for no limit. */
     MAX_MESSAGES(1, 1, 0, Long.MAX_VALUE, 0),
 
-    /** Their payload bytes; 0: no limit. */
+    /** The maximum payload bytes of those messages; 0 for no limit. */
     MAX_BYTES(2, 1, 0, Long.MAX_VALUE, 0),
 
-    /** After so many deliveries a message that fails becomes a dead letter; 0: never. */
+    /** The number of deliveries after which a failing message is dead-lettered; 0 for never. */
     MAX_DELIVERIES(3, 5, 0, 1_000_000, 20),
 
-    /** How long a lease lasts unless the caller asks for another time. */
+    /** The default lease duration (visibility timeout). */
     LEASE(4, 5, 1_000, 43_200_000, 30_000),
 
-    /** How long a message waits after its first failure; doubled by each further one. */
+    /** The backoff after a message's first failure; it doubles with each further failure. */
     RETRY_DELAY(5, 5, 0, 31_622_400_000L, 1_000),
 
-    /** The longest such wait. */
+    /** The maximum backoff. */
     MAX_RETRY_DELAY(6, 5, 0, 31_622_400_000L, 300_000),
 
-    /** 1: nothing is delivered. */
+    /** 1 if delivery is paused. */
     PAUSED(7, 5, 0, 1, 0),
 
-    /** How long a message waits after its send before it is ready, unless its sender gives a delay. */
+    /** The default delay before a sent message becomes ready. */
     DELAY(8, 5, 0, 31_622_400_000L, 0),
 
-    /**
-     * How long after its send a message expires, unless it is leased then or its sender gives another time; 0: never.
-     */
+    /** The default time from send to expiry; 0 for never. A message does not expire while it is leased. */
     TIME_TO_LIVE(9, 5, 0, 31_622_400_000L, 0),
 
-    /** 1: expired messages become dead letters; 0: they are dropped. */
+    /** 1 to dead-letter expired messages, 0 to drop them. */
     KEEP_EXPIRED(10, 5, 0, 1, 0),
 
-    /** How long the key of a send is kept. */
+    /** How long an idempotency key is retained. */
     DEDUPLICATION_WINDOW(11, 5, 0, 604_800_000, 600_000);
 
     private final int number;
@@ -56,12 +54,12 @@ public enum Setting {
         this.initial = initial;
     }
 
-    /** Its number in the wire format. */
+    /** Returns the number used in the wire format. */
     public int number() {
         return number;
     }
 
-    /** The level of the first release that reads it: see {@link CommandTag#level}. */
+    /** Returns the lowest format level that supports this setting: see {@link CommandTag#level}. */
     int level() {
         return level;
     }
@@ -74,7 +72,7 @@ public enum Setting {
         return max;
     }
 
-    /** Its value until somebody sets it. */
+    /** Returns the default value. */
     public long initial() {
         return initial;
     }

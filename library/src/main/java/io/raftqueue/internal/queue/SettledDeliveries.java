@@ -12,59 +12,62 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which delivery acknowledged a message that has left, and what the ack sent. So a worker whose answer was lost
- * may repeat an ack for 20 minutes. When there are too many, the oldest are forgotten earlier.
+ * Remembers which delivery acknowledged a removed message, and what the ack sent, so that a worker whose response was
+ * lost can retry the ack for 20 minutes. At capacity, the oldest records are evicted early.
  *
- * <p>Nearly every message leaves by an ack of its first delivery that sends nothing. Such a message has no record here:
- * a delivery without a record counts as acknowledged. But the same would hold for the old deliveries of a message whose
- * record is forgotten. So each queue knows the newest delivery of which that may be true; up to there, a delivery
- * without a record is stale. A repeated ack may then fail, but an ack that did nothing never succeeds.
+ * <p>Nearly every message is removed by a plain ack of its first delivery. Such a message has no record: a delivery
+ * without a record counts as acknowledged. But that would also hold for old deliveries of a message whose record was
+ * evicted. Each queue therefore keeps a watermark, the newest delivery to which this may apply; at or below it, a
+ * delivery without a record is stale. A retried ack may then fail, but an ack that had no effect never succeeds.
  *
- * <p>That limit must not rise above a message that was acknowledged without a record in the last 20 minutes, even if it
- * was leased for weeks. So records are kept for a minute longer, and a message that was leased before that minute gets
- * one: see {@link #needsNone}.
+ * <p>The watermark must not pass a message that was acknowledged without a record in the last 20 minutes, even if it
+ * was leased for weeks. So records are retained for an extra minute, and a message leased before that minute gets a
+ * record: see {@link #needsNoRecord}.
  */
 final class SettledDeliveries {
     private static final long MINUTE = 60_000;
     private static final long KEPT_MILLIS = 21 * MINUTE;
 
-    /** What is known of all deliveries of a queue together. */
+    /** The per-queue watermarks. */
     private static final class Limits {
         /** The newest delivery that ever had a record. */
         long newest;
 
-        /** The newest delivery whose record is forgotten. */
+        /** The newest delivery whose record was evicted. */
         long forgotten;
     }
 
     /**
      * The first entry of a minute.
      *
-     * @param end where the records end that are older
+     * @param end the end offset of the records older than this minute
      */
     private record Minute(long time, long index, long end) {}
 
     /**
-     * What was sent with an ack.
+     * The messages sent with an ack.
      *
-     * @param mark a hash that differs for other sends
+     * @param fingerprint a hash of the sends
      */
     record Sent(long mark, List<Long> ids) {}
 
     final SettledRecords records = new SettledRecords();
 
-    /** By the uid of their queue. */
+    /** Keyed by queue uid. */
     private final TreeMap<Long, Limits> limits = new TreeMap<>();
 
-    /** The first one begins after the oldest record. */
+    /** The first minute starts after the oldest record. */
     private final ArrayDeque<Minute> minutes = new ArrayDeque<>();
 
-    /** How many records there are at most. */
+    /** Returns an upper bound on the number of records. */
     int size() {
         return (int) ((records.end() - records.start()) / SettledRecords.length(0));
     }
 
-    /** Forgets up to {@code most} records that are too old. Every entry from {@link #nextDue} on must call this, others need not. */
+    /**
+     * Evicts up to {@code limit} expired records. Must be called for every entry at or after {@link #nextDue}; optional
+     * for others.
+     */
     void pass(long index, long time, int most) {
         if (minutes.isEmpty() || time >= minutes.getLast().time() + MINUTE) {
             minutes.add(new Minute(time, index, records.end()));
@@ -81,7 +84,7 @@ final class SettledDeliveries {
         }
     }
 
-    /** Before that time, {@link #pass} would change nothing. */
+    /** Returns the time before which {@link #evictExpired} has no effect. */
     long nextDue() {
         if (minutes.isEmpty()) {
             return records.start() == records.end() ? Long.MAX_VALUE : 0;
@@ -101,38 +104,41 @@ final class SettledDeliveries {
         records.removeFirst();
     }
 
-    /** A message left: by an ack of its last delivery, or otherwise. */
+    /** Records that a message was removed, by an ack of its latest delivery or for another reason. */
     void left(long queue, Tracked message, boolean acknowledged) {
-        boolean first = !message.again && message.bodyQueue == queue; // else it may have come back after a take
+        boolean first = !message.again
+                && message.bodyQueue == queue; // a message with a moved body may have been taken and returned
         if (message.entry == 0 || (acknowledged && first && needsNone(queue, message.entry))) {
             return;
         }
         int known = records.find(queue, message.id);
-        if (known < 0 || records.entry(known) != message.entry) { // else it was acknowledged with sends
+        if (known < 0
+                || records.entry(known)
+                        != message.entry) { // otherwise it was acknowledged with sends and already has a record
             limits.computeIfAbsent(queue, uid -> new Limits());
             add(queue, message.id, acknowledged ? message.entry : -message.entry, 0, List.of());
         }
     }
 
-    /** Whether an ack of this delivery can be repeated for 20 minutes, though it has no record. */
+    /** Whether an ack of this delivery can be retried for 20 minutes without a record. */
     private boolean needsNone(long queue, long entry) {
         Limits of = limits.get(queue);
         return of == null || entry > of.newest || (entry > of.forgotten && entry >= freshFrom());
     }
 
     /**
-     * Every record that is forgotten in the next 20 minutes is of a delivery before this entry: it came a minute ago or
-     * earlier.
+     * Returns the index of an entry from at least a minute ago. Every record evicted in the next 20 minutes belongs to
+     * a delivery before it.
      */
     private long freshFrom() {
         Iterator<Minute> newestFirst = minutes.descendingIterator();
         if (newestFirst.hasNext()) {
-            newestFirst.next(); // the one that has just begun
+            newestFirst.next(); // skip the current minute
         }
         return newestFirst.hasNext() ? newestFirst.next().index() : 0;
     }
 
-    /** This delivery is acknowledged, and the ack sends something. */
+    /** Records an ack that also sends messages. */
     void acknowledged(long queue, Delivery delivery, Sent sent) {
         limits.computeIfAbsent(queue, uid -> new Limits());
         add(queue, delivery.id(), delivery.entry(), sent.mark(), sent.ids());
@@ -153,14 +159,14 @@ final class SettledDeliveries {
         }
     }
 
-    /** Whether this delivery acknowledged a message that has left. */
+    /** Whether the removed message was acknowledged by this delivery. */
     boolean ended(long queue, long id, long entry) {
         int known = records.find(queue, id);
         Limits of = limits.get(queue);
         return known >= 0 ? records.entry(known) == entry : of == null || entry > of.forgotten;
     }
 
-    /** What was sent with the ack of this delivery; null if there was no such ack. */
+    /** Returns what was sent with the ack of this delivery, or null if there was no such ack. */
     @Nullable
     Sent sent(long queue, Delivery delivery) {
         int known = records.find(queue, delivery.id());
@@ -179,9 +185,9 @@ final class SettledDeliveries {
     }
 
     /**
-     * A queue from before level 5 is there.
+     * Registers a queue that was created before level 5.
      *
-     * @param forgotten up to this delivery, one without a record is stale
+     * @param evicted the delivery up to which one without a record is stale
      */
     void begin(long queue, long forgotten) {
         Limits of = new Limits();
@@ -190,7 +196,7 @@ final class SettledDeliveries {
         limits.put(queue, of);
     }
 
-    /** The queue is deleted. What its acks sent is still known. */
+    /** Removes the watermarks of a deleted queue. The records of what its acks sent are retained. */
     void drop(long queue) {
         limits.remove(queue);
     }
@@ -219,7 +225,7 @@ final class SettledDeliveries {
             uid = in.getVarint(uid + 1, Long.MAX_VALUE, "queue uid");
             Limits of = new Limits();
             of.newest = in.getNumber("newest delivery with a record");
-            of.forgotten = in.getNumber("newest delivery that is forgotten");
+            of.forgotten = in.getNumber("newest evicted delivery");
             settled.limits.put(uid, of);
         }
         int minutes = in.getCount(0, Integer.MAX_VALUE, 3, "number of minutes");

@@ -6,51 +6,51 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Settled deliveries of all queues, in the order in which their messages left, and by message. They take up to 64 MiB:
- * 24 bytes each, 40 with one send, and 4 to 8 to find it. When there is no room, the oldest leaves. Nothing is ever
- * copied to make room, because other commands would wait meanwhile.
+ * A ring buffer of the settled deliveries of all queues, in removal order and indexed by message. It takes up to 64
+ * MiB: 24 bytes per record, 40 with one send, plus 4 to 8 for the index. When it is full, the oldest record is evicted.
+ * It never resizes by copying, which would stall other commands.
  */
 final class SettledRecords {
-    /** The numbers that fit in. */
+    /** The capacity, in longs. */
     static final int ROOM = 6 << 20;
 
     private static final int PIECE = 1_024;
 
-    /** A piece more than {@link #ROOM}, so that the first and the last record are never in the same one. */
+    /** One chunk more than {@link #CAPACITY}, so that the first and last records never share a chunk. */
     private static final int PLACES = ROOM + PIECE;
 
     // The fields of each record.
-    /** The uid of the queue, and in the lowest bits the number of sends. */
+    /** The queue uid, with the number of sends in the low bits. */
     private static final int QUEUE = 0;
 
     private static final int ID = 1;
 
     /**
-     * The entry of the last delivery, negative if the message left otherwise than by its ack. 0 if the message has left
-     * again since: then nobody finds this record any more.
+     * The entry of the latest delivery; negative if the message was not removed by its ack. 0 if a newer record
+     * supersedes this one, which is then no longer indexed.
      */
     private static final int ENTRY = 2;
 
     private static final int SHORT = 3;
 
-    // Only if there are sends: a hash of them, then their ids.
+    // Present only if there are sends: their fingerprint, then their ids.
     private static final int MARK = 3;
     private static final int SENT = 4;
 
     private static final int SENDS_BITS = 7;
     private static final int MOST_SENDS = (1 << SENDS_BITS) - 1;
 
-    /** No place: stands for the message for which {@link #find} searches. */
+    /** A sentinel offset that stands for the message {@link #find} is searching for. */
     private static final int WANTED = Integer.MAX_VALUE;
 
     final long[][] pieces = new long[PLACES / PIECE][];
 
     final SortedPlaces byMessage = new SortedPlaces(this::compare);
 
-    /** How many numbers have left. */
+    /** The total number of longs removed. */
     private long start;
 
-    /** How many numbers there ever were. */
+    /** The total number of longs appended. */
     private long end;
 
     private long wantedQueue;
@@ -69,14 +69,14 @@ final class SettledRecords {
         return first != 0 ? first : Long.compare(id(place), id(other));
     }
 
-    /** The place of this message, or -1. */
+    /** Returns the offset of the message's record, or -1. */
     int find(long queue, long id) {
         wantedQueue = queue;
         wantedId = id;
         return byMessage.find(WANTED);
     }
 
-    /** The place of the oldest record. There must be one. */
+    /** Returns the offset of the oldest record, which must exist. */
     int first() {
         return place(start);
     }
@@ -101,12 +101,12 @@ final class SettledRecords {
         return get(place, MARK);
     }
 
-    /** How many messages were sent with the ack. */
+    /** Returns the number of messages sent with the ack. */
     int sends(int place) {
         return (int) get(place, QUEUE) & MOST_SENDS;
     }
 
-    /** The id of one of them. */
+    /** Returns the id of one message sent with the ack. */
     long sent(int place, int send) {
         return get(place, SENT + send);
     }
@@ -130,10 +130,10 @@ final class SettledRecords {
     }
 
     /**
-     * Adds a record. There must be room, and no other record of the message.
+     * Appends a record. There must be capacity, and no other record for the message.
      *
-     * @param mark of the sends, if there are any
-     * @param sent the ids of the messages that were sent
+     * @param fingerprint the fingerprint of the sends, if any
+     * @param sent the ids of the messages sent
      */
     void add(long queue, long id, long entry, long mark, List<Long> sent) {
         int place = place(end);
@@ -157,7 +157,7 @@ final class SettledRecords {
         pieces[at / PIECE][at % PIECE] = number;
     }
 
-    /** The message has left again: nobody finds this record from now on. */
+    /** Removes a record from the index because its message was removed again. */
     void replace(int place) {
         byMessage.remove(place);
         int at = at(place, ENTRY);
@@ -176,8 +176,8 @@ final class SettledRecords {
     }
 
     /**
-     * varint how many numbers there are, then each record: signed distance of its first, second and third number from
-     * those of the record before; if there are sends: 8 bytes of their mark, varint ids.
+     * Writes the length in longs as a varint, then for each record: the signed deltas of its first three fields from
+     * the previous record; if there are sends, their 8-byte fingerprint and varint ids.
      */
     void write(WireWriter out) {
         out.putVarint(end - start);
@@ -197,7 +197,7 @@ final class SettledRecords {
         }
     }
 
-    /** Reads into this one, which must be empty. */
+    /** Reads into this buffer, which must be empty. */
     void read(WireReader in, long least) {
         long numbers = in.getVarint(least, ROOM, "size of settled deliveries");
         long[] fields = new long[SHORT];

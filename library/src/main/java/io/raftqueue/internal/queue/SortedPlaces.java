@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * A sorted list of places of records, 4 bytes each, in blocks. Adding or removing one moves at most a few blocks. So
- * nobody can choose keys that make it slow, and it never grows all at once.
+ * A sorted list of 4-byte record slots, stored in blocks. An insertion or removal moves at most a few blocks, so
+ * adversarial keys cannot make it slow, and it never resizes all at once.
  */
 final class SortedPlaces {
     private static final int MOST = 512;
 
     interface Order {
-        /** Below 0 if {@code place} comes first, 0 if both are equal. */
+        /** Returns a negative value if {@code slot} sorts first, and 0 if both are equal. */
         int compare(int place, int other);
     }
 
@@ -29,10 +29,10 @@ final class SortedPlaces {
 
     private final Order order;
 
-    /** No block is empty, and no two neighbours would fit into half a block. */
+    /** No block is empty, and no two adjacent blocks would fit in half a block. */
     final List<Block> blocks = new ArrayList<>();
 
-    /** The number of the block in which the last search ended, and the position there: the next one often ends there too. */
+    /** The block and position where the last search ended, cached because the next search often ends there too. */
     private int number;
 
     private int at;
@@ -49,7 +49,7 @@ final class SortedPlaces {
         return blocks.get(0).places[0];
     }
 
-    /** The place that is equal to this one, or -1. */
+    /** Returns the stored slot that compares equal to this one, or -1. */
     int find(int place) {
         if (isEmpty()) {
             return -1;
@@ -58,7 +58,7 @@ final class SortedPlaces {
         return at < block.size && order.compare(block.places[at], place) == 0 ? block.places[at] : -1;
     }
 
-    /** Adds a place. {@link #find} must not find an equal one. */
+    /** Adds a slot. The list must not contain an equal one. */
     void add(int place) {
         if (isEmpty()) {
             blocks.add(new Block());
@@ -66,7 +66,7 @@ final class SortedPlaces {
         Block block = search(place);
         if (block.size == MOST) {
             boolean last = at == MOST && number == blocks.size() - 1;
-            int kept = last ? MOST : MOST / 2; // places that come in order fill whole blocks
+            int kept = last ? MOST : MOST / 2; // slots inserted in order fill whole blocks
             Block next = new Block();
             block.move(kept, next);
             blocks.add(number + 1, next);
@@ -82,7 +82,7 @@ final class SortedPlaces {
         at++;
     }
 
-    /** Removes a place, which must be there. */
+    /** Removes a slot, which must be present. */
     void remove(int place) {
         Block block = search(place);
         block.size--;
@@ -94,7 +94,7 @@ final class SortedPlaces {
         join(number - 1);
     }
 
-    /** Removes any place, without comparing it. */
+    /** Removes an arbitrary slot, without any comparisons. */
     int removeAny() {
         Block last = blocks.get(blocks.size() - 1);
         int place = last.places[--last.size];
@@ -112,7 +112,7 @@ final class SortedPlaces {
         }
     }
 
-    /** Joins this block and the next if both are nearly empty. */
+    /** Merges this block with the next if both are nearly empty. */
     private void join(int number) {
         if (number >= 0 && number + 1 < blocks.size()) {
             Block next = blocks.get(number + 1);
@@ -123,7 +123,7 @@ final class SortedPlaces {
         }
     }
 
-    /** Finds this place, or where to insert it, and returns the block. */
+    /** Finds the slot or its insertion point, and returns its block. */
     private Block search(int place) {
         if (!endsThereToo(place)) {
             number = block(place);
@@ -148,7 +148,7 @@ final class SortedPlaces {
                 : number == blocks.size() - 1 || order.compare(blocks.get(number + 1).places[0], place) > 0;
     }
 
-    /** The number of the last block that does not begin behind this place, or the first. */
+    /** Returns the index of the last block that does not start after this slot, or 0. */
     private int block(int place) {
         int low = 0;
         int high = blocks.size() - 1;
@@ -163,7 +163,7 @@ final class SortedPlaces {
         return low;
     }
 
-    /** The position of this place in the block, or where to insert it. */
+    /** Returns the slot's position in the block, or its insertion point. */
     private int position(Block block, int place) {
         int low = 0;
         int high = block.size;

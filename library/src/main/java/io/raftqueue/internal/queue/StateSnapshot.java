@@ -11,44 +11,45 @@ import java.util.UUID;
 import java.util.function.IntFunction;
 
 /**
- * The bytes of a {@link QueueState}; equal states have equal bytes, and the log adds checksums. Fields marked with
- * (5) exist from version 5 on, those with (6) from version 6 on; {@link InterimLevels} reads 2 and 3, and there never was a 4:
+ * The snapshot format of a {@link QueueState}. Equal states have equal bytes, and the log adds checksums. Fields marked
+ * (5) exist from version 5 on, and those marked (6) from version 6 on. {@link InterimLevels} reads versions 2 and 3;
+ * version 4 never existed.
  *
  * <pre>
  * version    byte     from 1 on: the level of the state, see {@link io.raftqueue.internal.queue.CommandBatch#level}
- * index      varint   of the last entry applied
- * time       varint   the calendar at that entry
- * ahead (6)  varint   how far it is ahead of the cluster's time
- * members    varint count, then 16 bytes each, ascending; none: everybody may open a session
+ * index      varint   of the last applied entry
+ * time       varint   the cluster wall clock at that entry
+ * offset (6) varint   its offset from cluster time
+ * members    varint count, then 16 bytes each, ascending; none: any node may open a session
  * sessions   varint count, then each, ascending by node:
- *              node 16 bytes, varint epoch, varint last serial (0: fenced, as the member was removed),
- *              varint number of kept answers, each: varint length, bytes as ResultCodec writes them
- * limits     varint most queues allowed
+ *              node 16 bytes, varint epoch, varint last serial (0: fenced, because the member was removed),
+ *              varint number of cached results, each: varint length, bytes as ResultCodec writes them
+ * limits     varint maximum number of queues
  * floors     varint next queue uid, varint first id of the next queue
  * secret (5) varint, 0: none yet
- * once (5)   varint number of keys from a moment at level 2, each, ascending: 16 bytes of the queue and key, varint id,
- *            8 bytes of the content, varint until;
- *            varint number of queues with other keys, each, ascending: varint uid, the keys likewise, with the time of
- *            their send in place of until; (6) varint time up to which they are over, plus 1
- * settled (5) varint number of queues with settled deliveries, each, ascending: varint uid, newest one, newest that is
- *            forgotten; varint number of minutes, each: varint time, entry, end; then as {@link SettledRecords#write} says
- * taken (5)  what the last taken messages had: see {@link LastTaken#write}
- * clients (6) the sessions of programs that are no members: see {@link ClientSessions#write}
+ * keys (5)   varint number of keys from interim level 2, each, ascending: 16-byte hash of queue and key, varint id,
+ *            8-byte content fingerprint, varint expiry time;
+ *            varint number of queues with other keys, each, ascending: varint uid, the keys likewise, with their send
+ *            time instead of the expiry time; (6) varint time up to which they have expired, plus 1
+ * settled (5) varint number of queues with settled deliveries, each, ascending: varint uid, newest delivery, newest
+ *            evicted one; varint number of minutes, each: varint time, entry, end; then see {@link SettledRecords#write}
+ * taken (5)  metadata of recently taken messages: see {@link RecentTakes#write}
+ * clients (6) client sessions: see {@link ClientSessions#write}
  * queues     varint count, then each, ascending by name:
  *              string name, varint uid, first id of the range, taken, purged, refused, maxMessages, maxBytes
- *              varint number of stretches; if any: byte grain as a power of two, or (5) 1 if the first is cut, else 0;
- *              signed newest sentAt; each stretch:
- *              varint messages, varint bytes, (5) if several or cut: varint bytes of the largest,
- *              signed sentAt of its first less that of the stretch before
- *              (6) ids that no message had: see {@link Range#skipped}, as {@link IdRuns#writeRuns} writes them
+ *              varint number of buckets; if any: byte log2 of the bucket size, or (5) 1 if the first is partial, else 0;
+ *              signed newest sentAt; each bucket:
+ *              varint messages, varint bytes, (5) if several or partial: varint bytes of the largest,
+ *              signed sentAt of its first message minus that of the previous bucket
+ *              (6) skipped ids: see {@link MessageRange#skipped}, as {@link IdRuns#writeRuns} writes them
  *              (5) the other settings in the order of {@link io.raftqueue.internal.queue.Setting}
- *              (5) what may come back: see {@link Returnable#write}; varint times that a message came back, acked, redelivered,
- *              set aside, expired
- *              (5) bodies: varint how many the log keeps, varint number of gaps, each: distance less 1, length less 1,
- *              bytes; later bodies: varint uid; if it is not 0: varint next body, then the same, and (6)
+ *              (5) returnable ids: see {@link ReturnableIds#write}; varint counts of returned, acked, redelivered,
+ *              dead-lettered, expired
+ *              (5) bodies: varint number retained in the log, varint number of gaps, each: distance minus 1, length
+ *              minus 1, bytes; secondary bodies: varint uid; if it is not 0: varint next body, then the same, and (6)
  *              {@link MovedBodies#write}
  *              (5) tracked messages: see {@link TrackedMessages#write}
- *              (5) the ids apart within the range, and when messages of it expire: see {@link Range#write}
+ *              (5) the holes and expiry times of the range: see {@link MessageRange#write}
  * </pre>
  */
 final class StateSnapshot {
@@ -57,7 +58,10 @@ final class StateSnapshot {
 
     private StateSnapshot() {}
 
-    /** Writes it twice, at first to learn its size: it may take an eighth of the heap, and a growing array a third. */
+    /**
+     * Serializes twice, first to compute the size: the snapshot may take an eighth of the heap, and a growing array
+     * would take a third.
+     */
     static byte[] write(QueueState state) {
         int[] size = new int[1];
         WireWriter.inPieces(out -> write(state, out), (bytes, count) -> size[0] = Math.addExact(size[0], count));
@@ -99,8 +103,7 @@ final class StateSnapshot {
         }
         long appliedIndex = in.getVarint(0, Long.MAX_VALUE, "index");
         long time = in.getVarint(0, Long.MAX_VALUE, "time");
-        long calendarAhead =
-                version < CommandCodec.THIRD_LEVEL ? 0 : in.getVarint(0, time, "how far the calendar is ahead");
+        long calendarAhead = version < CommandCodec.THIRD_LEVEL ? 0 : in.getVarint(0, time, "wall clock offset");
         SortedSet<UUID> members = readMembers(in);
         SortedMap<UUID, Session> sessions = readSessions(in);
         Queues queues = Queues.read(in, version, byLevel);

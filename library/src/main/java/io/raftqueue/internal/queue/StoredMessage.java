@@ -4,14 +4,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of a queue, and where the log has its body.
+ * The metadata of a queued message, and the log location of its body.
  *
- * @param blocked whether it is ready, but waits for another one of its group
- * @param until cluster time when its lease or delay ends, 0 if it has neither
- * @param deliveries how often it was delivered since it was sent or requeued; released deliveries do not count
- * @param holder the member that leased it last, null if {@code deliveries} is 0
- * @param expires cluster time when its time to live ends, 0 for never
- * @param errorQueue where the log has the text of its last failure; 0 if there is none
+ * @param blocked whether it is ready but blocked by another message of its group
+ * @param until the cluster time at which its lease or delay expires, or 0 if it has neither
+ * @param deliveries its delivery count since it was sent or requeued, excluding released deliveries
+ * @param holder the member that last leased it; null if {@code deliveries} is 0
+ * @param expires the cluster time at which its TTL elapses, or 0 for never
+ * @param errorQueue the body queue that holds its last error text, or 0
  */
 public record StoredMessage(
         long id,
@@ -26,12 +26,12 @@ public record StoredMessage(
         long errorQueue,
         long errorBody) {
 
-    /** A ready message that was never delivered. */
+    /** Creates a ready message that was never delivered. */
     public StoredMessage(long id, long bodyQueue, long body) {
         this(id, bodyQueue, body, StoredState.READY, false, 0, 0, 0, null, 0, 0);
     }
 
-    /** The same, with the end of its time to live. */
+    /** Returns a copy with the given expiry time. */
     StoredMessage expiring(long end) {
         return end == expires
                 ? this

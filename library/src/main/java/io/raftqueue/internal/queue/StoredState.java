@@ -7,15 +7,15 @@ import java.util.Set;
 /** The state of a message in its queue. */
 public enum StoredState {
     READY(0),
-    /** A worker has it, and nobody else receives it before its lease ends. */
+    /** Held by a worker, and invisible to other consumers until the lease expires. */
     LEASED(1),
-    /** It waits for the end of a delay: it was sent with one, or it failed. */
+    /** Waiting for a send delay or a retry backoff to elapse. */
     DELAYED(2),
-    /** A dead letter: it failed too often. */
+    /** Dead-lettered after too many failed deliveries. */
     FAILED(3),
-    /** A dead letter: a worker rejected it. */
+    /** Dead-lettered because a worker rejected it. */
     REJECTED(4),
-    /** A dead letter: its time to live ended. */
+    /** Dead-lettered because its TTL elapsed. */
     EXPIRED(5);
 
     /** The states of dead letters. */
@@ -27,19 +27,19 @@ public enum StoredState {
         this.number = number;
     }
 
-    /** Its number on disk. */
+    /** Returns the number used on disk. */
     public int number() {
         return number;
     }
 
-    /** The state with that number. */
+    /** Returns the state with the given number. */
     static StoredState of(int number) {
         for (StoredState state : values()) {
             if (state.number == number) {
                 return state;
             }
         }
-        throw new IllegalArgumentException("no state of a message has number " + number);
+        throw new IllegalArgumentException("unknown message state " + number);
     }
 
     public boolean isDead() {

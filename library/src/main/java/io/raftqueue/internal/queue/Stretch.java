@@ -1,23 +1,23 @@
 package io.raftqueue.internal.queue;
 
 /**
- * Neighbouring messages in a {@link Backlog}, of which only sums are kept. If some of them leave before the others,
- * each counts as the average.
+ * Adjacent messages in a {@link Backlog}, for which only totals are kept. If some are removed before the others, each
+ * counts as the average.
  */
 final class Stretch {
     long count;
     long bytes;
 
-    /** Size of the largest message; not kept at level 1. */
+    /** The size of the largest message; not stored at level 1. */
     long largest;
 
-    /** When the first was sent. */
+    /** The send time of the first message. */
     long sentAt;
 
-    /** How many places have no message of the backlog, and so none of its bytes. */
+    /** The number of positions that hold no backlog message, and so contribute no bytes. */
     long apart;
 
-    /** Whether messages have left from its head; not kept at level 1. */
+    /** Whether messages have been removed from the head; not stored at level 1. */
     boolean cut;
 
     Stretch(long count, long bytes, long sentAt) {
@@ -27,17 +27,17 @@ final class Stretch {
         this.sentAt = sentAt;
     }
 
-    /** Whether {@link #largest} does not follow from the bytes. */
+    /** Whether {@link #largest} cannot be derived from {@link #bytes}. */
     boolean sizesDiffer() {
         return count > 1 || cut;
     }
 
-    /** How many messages surely have no more than that together; each counts as the largest. */
+    /** Returns how many messages are guaranteed to fit in {@code maxBytes}, counting each as the largest. */
     long within(long maxBytes) {
         return largest == 0 ? count : Math.min(count, maxBytes / largest);
     }
 
-    /** Joins the next stretch to this one. */
+    /** Merges the next bucket into this one. */
     void join(Stretch next) {
         count += next.count;
         bytes += next.bytes;
@@ -46,10 +46,10 @@ final class Stretch {
     }
 
     /**
-     * Removes some places from the head, but not all.
+     * Removes some, but not all, positions from the head.
      *
-     * @param ofThoseApart whether they are apart; else none of them is
-     * @param sentAtBehind when the message behind this stretch was sent
+     * @param areHoles true if all of them are holes, false if none is
+     * @param nextSentAt the send time of the message after this bucket
      */
     void removeHead(long places, boolean ofThoseApart, long sentAtBehind) {
         if (ofThoseApart) {
@@ -61,14 +61,14 @@ final class Stretch {
         count -= places;
     }
 
-    /** Removes messages and their bytes, but not their places. */
+    /** Removes messages and their bytes, leaving holes. */
     void empty(long messages) {
         bytes -= share(bytes, messages, count - apart);
         apart += messages;
         largest = apart == count ? 0 : largest;
     }
 
-    /** {@code total * count / of} without leaving the range of long. */
+    /** Returns {@code total * count / of} without overflow. */
     private static long share(long total, long count, long of) {
         return Math.floorDiv(total, of) * count + Math.floorMod(total, of) * count / of;
     }

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.queue;
 
 /**
- * How many {@link Stretch}es the backlogs of all queues have, besides those that each may have. From level 6 on, they share a limit: each stretch takes about 60
- * bytes of heap, and there may be a thousand queues with a limit on bytes.
+ * Counts the {@link BacklogBucket}s that all backlogs hold beyond their base allowance. From level 6 on they share a
+ * limit, because each bucket takes about 60 bytes of heap and a thousand queues may have a byte limit.
  */
 final class StretchBudget {
-    /** For all queues together. They take 16 MB. */
+    /** The limit for all queues together, about 16 MB. */
     static final int MOST = 4 * Backlog.MAX_EXACT_STRETCHES;
 
     /** False before level 6. */
@@ -13,21 +13,21 @@ final class StretchBudget {
 
     private long all;
 
-    /** How many there are. */
+    /** Returns the number of buckets charged to the budget. */
     long all() {
         return all;
     }
 
-    /** A backlog has another number of them than before. */
+    /** Adjusts the count after a backlog has grown or shrunk. */
     void changed(long more) {
         all += more;
     }
 
     /**
-     * How many the backlog of a queue with a limit on bytes may have. It leaves half of the rest to others, so the first queues
-     * are the most exact, and none has less than one without a limit.
+     * Returns the bucket limit for a queue with a byte limit. Each queue leaves half of the remainder to others, so
+     * earlier queues are the most accurate, and none gets fewer buckets than a queue without a byte limit.
      *
-     * @param own how many it has now that count
+     * @param charged the number of buckets currently charged to the queue
      */
     int most(int own) {
         long rest = shared ? (MOST - (all - own)) / 2 : Backlog.MAX_EXACT_STRETCHES;

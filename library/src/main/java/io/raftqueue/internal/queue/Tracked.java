@@ -4,57 +4,57 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that is kept by itself, not as one of a range: see {@link Queue}. Only {@link TrackedMessages} changes its
- * state.
+ * A message that is stored individually rather than as part of a range: see {@link QueueData}. Only
+ * {@link TrackedMessages} changes its state.
  */
 final class Tracked {
     final long id;
     final long bytes;
     final long sentAtMillis;
 
-    /** Where the log has its body: under the queue's uid, or among the bodies that came later than their messages. */
+    /** The log location of the body: under the queue's uid, or among the secondary bodies. */
     long bodyQueue;
 
     long body;
 
     StoredState state = StoredState.READY;
 
-    /** Cluster time when its lease or its delay ends; 0 if it has neither. */
+    /** The cluster time at which the lease or delay expires, or 0 if there is neither. */
     long until;
 
-    /** Cluster time when it expires unless it is leased then; 0 for never. */
+    /** The cluster time at which the message expires unless it is leased; 0 for never. */
     long expires;
 
-    /** How long it may live from its send, and anew from a requeue; 0 for ever, -1 as the queue's setting says. */
+    /** The TTL from the send, restarted by a requeue; 0 for none, -1 to use the queue's setting. */
     long timeToLive = -1;
 
     /**
-     * The {@link Group#mark} of its group, 0 if it has none. Messages of a group are delivered one at a time, in order.
+     * The {@link Group#hash} of the message's group, or 0. Messages of a group are delivered one at a time, in order.
      */
     long group;
 
-    /** How often it was delivered since it was sent or requeued. */
+    /** The delivery count since the message was sent or requeued. */
     int deliveries;
 
-    /** The Raft index of the entry that leased it last, 0 if none did. It identifies that delivery. */
+    /** The Raft index of the entry that last leased the message, or 0. It identifies that delivery. */
     long entry;
 
-    /** That delivery has ended, though the message was not delivered again: it was nacked, or became a dead letter. */
+    /** Whether that delivery has ended without a redelivery, because the message was nacked or dead-lettered. */
     boolean fenced;
 
-    /** It was delivered more than once. */
+    /** Whether the message was delivered more than once. */
     boolean again;
 
-    /** The member that leased it last. */
+    /** The member that last leased the message. */
     @Nullable
     UUID holder;
 
-    /** Where the log has the text of its last failure, among the bodies that came later; 0 if there is none. */
+    /** The number of the last error text among the secondary bodies, or 0. */
     long errorBody;
 
     long errorBytes;
 
-    /** Its queue was purged while it was leased: it is not delivered again. */
+    /** Whether the queue was purged while the message was leased, so that it must not be redelivered. */
     boolean purged;
 
     Tracked(long id, long bodyQueue, long body, long bytes, long sentAtMillis) {
@@ -65,7 +65,7 @@ final class Tracked {
         this.sentAtMillis = sentAtMillis;
     }
 
-    /** Whether its time to live is over: then nobody receives it, though it is removed later. */
+    /** Whether the TTL has elapsed. An expired message is never delivered, although it may be removed later. */
     boolean hasExpired(long time) {
         return expires > 0 && expires <= time;
     }

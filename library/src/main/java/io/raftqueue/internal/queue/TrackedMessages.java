@@ -15,13 +15,11 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The messages of one queue that have a {@link Tracked} each: by id, by state, and by the time of their next change.
- */
+/** The {@link TrackedMessage}s of one queue, indexed by id, by state and by due time. */
 final class TrackedMessages {
     private static final int KINDS = StoredState.values().length;
 
-    // Flags that a snapshot adds to the number of the state.
+    // Flags combined with the state number in a snapshot.
     private static final int LATER = 8;
     private static final int GIVEN_OUT = 16;
     private static final int ERROR = 32;
@@ -32,7 +30,7 @@ final class TrackedMessages {
     private static final int GROUPED = 1_024;
     private static final int OWN_TIME_TO_LIVE = 2_048;
 
-    /** When the lease, the delay or the life of a message ends. */
+    /** The time at which a message's lease, delay or TTL expires. */
     private record Due(long at, long id) implements Comparable<Due> {
         @Override
         public int compareTo(Due other) {
@@ -62,7 +60,7 @@ final class TrackedMessages {
         return dead.size();
     }
 
-    /** How many are ready, but behind another message of their group. */
+    /** Returns the number of ready messages that are blocked by another message of their group. */
     int blocked() {
         return count(StoredState.READY) - ready.size();
     }
@@ -75,7 +73,7 @@ final class TrackedMessages {
         return byId.size();
     }
 
-    /** Payload bytes of all but the dead letters. */
+    /** Returns the payload bytes of all messages except dead letters. */
     long livingBytes() {
         return livingBytes;
     }
@@ -85,7 +83,10 @@ final class TrackedMessages {
         return byId.get(id);
     }
 
-    /** Those in these states with ids from this one on, in order; others may be among them. */
+    /**
+     * Returns the messages in the given states, in id order starting at {@code id}. May include messages in other
+     * states.
+     */
     Collection<Tracked> from(long id, Set<StoredState> states) {
         return (StoredState.DEAD.containsAll(states) ? dead : byId)
                 .tailMap(id, true)
@@ -100,16 +101,13 @@ final class TrackedMessages {
         return ready.containsKey(message.id);
     }
 
-    /** The next one to leave, or null. */
+    /** Returns the next message to deliver, or null. */
     @Nullable
     Tracked firstReady() {
         return ready.isEmpty() ? null : ready.firstEntry().getValue();
     }
 
-    /**
-     * The first available messages, as far as their ids and bodies are consecutive and their numbers of deliveries
-     * equal.
-     */
+    /** Returns the first run of available messages with consecutive ids and bodies, and equal delivery counts. */
     List<Tracked> readyRun(int max, long maxBytes, long time) {
         var run = new ArrayList<Tracked>();
         long bytes = 0;
@@ -129,12 +127,12 @@ final class TrackedMessages {
         return run;
     }
 
-    /** When the next lease or delay ends; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
     long nextDue() {
         return due.isEmpty() ? Long.MAX_VALUE : due.first().at();
     }
 
-    /** A message whose time is over, or null. */
+    /** Returns a message that is due by {@code time}, or null. */
     @Nullable
     Tracked nextDue(long time) {
         return nextDue() <= time ? byId.get(due.first().id()) : null;
@@ -150,7 +148,10 @@ final class TrackedMessages {
         forget(message);
     }
 
-    /** Removes all but leased messages and dead letters, in order. There may be a million of them, and few others. */
+    /**
+     * Removes all messages except leased ones and dead letters, and returns them in order. Rebuilds the indexes if that
+     * is cheaper, because there may be a million to remove and few to keep.
+     */
     List<Tracked> removeWaiting() {
         List<Tracked> gone = new ArrayList<>();
         List<Tracked> others = new ArrayList<>();
@@ -177,7 +178,9 @@ final class TrackedMessages {
         livingBytes = 0;
     }
 
-    /** @param until when the new state ends by itself; 0 for never */
+    /**
+     * @param until when the new state expires, or 0 for never
+     */
     void change(Tracked message, StoredState state, long until) {
         forget(message);
         message.state = state;
@@ -225,7 +228,7 @@ final class TrackedMessages {
         }
     }
 
-    /** When its lease, its delay or its life ends; 0 for never. */
+    /** Returns when the message's lease, delay or TTL expires, or 0 for never. */
     private static long dueAt(Tracked message) {
         if (message.state.isDead() || message.state == StoredState.READY) {
             return message.state.isDead() ? 0 : message.expires;
@@ -310,8 +313,8 @@ final class TrackedMessages {
     }
 
     /**
-     * @param endId larger than any of their ids
-     * @param bodies of the queue
+     * @param endId an exclusive upper bound on the ids
+     * @param bodies the queue's bodies
      */
     static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies) {
         LaterBodies later = bodies.later;
@@ -353,12 +356,12 @@ final class TrackedMessages {
                 message.until = in.getVarint(1, Long.MAX_VALUE, "end of a lease or delay");
             }
             if ((flags & EXPIRES) != 0) {
-                message.expires = in.getVarint(1, Long.MAX_VALUE, "end of a message");
+                message.expires = in.getVarint(1, Long.MAX_VALUE, "expiry time");
             }
             if ((flags & GROUPED) != 0) {
                 message.group = in.getLong();
                 if (message.group == 0) {
-                    throw in.malformed("a group without a mark");
+                    throw in.malformed("a group without a hash");
                 }
             }
             if ((flags & OWN_TIME_TO_LIVE) != 0) {
