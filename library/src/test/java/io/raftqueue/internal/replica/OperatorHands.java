@@ -20,6 +20,9 @@ final class OperatorHands {
     private final NodeRandom random;
     private final LoadClients clients;
     private final SimulatedDisk[] copies = new SimulatedDisk[VOTERS];
+    /** Where each member was when the copies were made. */
+    private List<String> addressesInCopies = List.of();
+
     private int moves;
     /** The member that is removed on purpose. */
     @Nullable
@@ -83,6 +86,7 @@ final class OperatorHands {
 
     void backUp() {
         clients.copied();
+        addressesInCopies = addresses();
         for (SimulatedMember m : nodes.members) {
             stop(m);
             copies[m.slot] = m.disk.killed();
@@ -131,6 +135,35 @@ final class OperatorHands {
         nodes.members.stream().filter(m -> m != other).forEach(this::putBackMarked);
         empty(other);
         startAll();
+        correctRestoredAddresses();
+    }
+
+    private List<String> addresses() {
+        return nodes.members.stream().map(m -> m.address).toList();
+    }
+
+    /**
+     * Copies from before a move have the old addresses, so members may be unable to find each other. Only then, and only
+     * for a member that says so, does the operator give it the current -members.
+     */
+    private void correctRestoredAddresses() {
+        if (addresses().equals(addressesInCopies)) {
+            return;
+        }
+        schedule.passes(15_000);
+        for (SimulatedMember m : nodes.members) {
+            if (m.up && schedule.notReady(m).stream().anyMatch(OperatorHands::asksForAddresses)) {
+                stop(m);
+                m.begin = currentMembers();
+                nodes.start(m);
+            }
+        }
+    }
+
+    private static boolean asksForAddresses(String reason) {
+        return reason.contains("-members")
+                || reason.contains("join through another one")
+                || reason.contains("waiting to be brought in");
     }
 
     /** One disk is left. It has what was sent since the copies. */
@@ -154,6 +187,7 @@ final class OperatorHands {
         clients.restored();
         nodes.members.forEach(this::putBackMarked);
         startAll();
+        correctRestoredAddresses();
     }
 
     void replaceDirectory() {

@@ -28,6 +28,12 @@ class OperatorSimulationTest {
         costsNothingMoreThanIsSaid(List.of(OperatorStep.values()), SCHEDULES);
     }
 
+    /** The copies have the addresses from before the exchange, and the member without a copy has none. */
+    @Test
+    void aMajorityIsRestoredAfterAddressesWereExchanged() {
+        costsNothingMoreThanIsSaid(List.of(OperatorStep.EXCHANGE_ADDRESSES, OperatorStep.RESTORE_MAJORITY), SCHEDULES);
+    }
+
     private static void costsNothingMoreThanIsSaid(List<OperatorStep> steps, int schedules) {
         try (var silent = new SilentProduct()) {
             for (long seed = FIRST_SEED; seed < FIRST_SEED + schedules; seed++) {
