@@ -27,24 +27,24 @@ public final class HttpAdapter implements AutoCloseable {
         this.server = server;
     }
 
-    /** A builder for an adapter of this node. The default address is {@code localhost:3000}. */
+    /** Returns a builder for an adapter that serves this node. The default address is {@code localhost:3000}. */
     public static HttpAdapterBuilder builder(RaftNode node) {
         return new HttpAdapterBuilder(node);
     }
 
-    /** The address of the builder; if its port was 0, with the real port. */
+    /** Returns the configured address, with the actual port if port 0 was requested. */
     public String address() {
         return server.address();
     }
 
-    /** For tests. */
+    /** Returns the number of requests in flight. Visible for testing. */
     int underWay() {
         return server.underWay();
     }
 
     /**
-     * Accepts no more requests, finishes those in flight within 5 s, and frees the port. Requests that wait for a
-     * message are answered as if their wait had ended. Further calls do nothing.
+     * Shuts down gracefully: stops accepting requests, gives those in flight 5 s to finish, and releases the port. Long
+     * polls return as if their wait had timed out. Idempotent.
      */
     @Override
     public void close() {

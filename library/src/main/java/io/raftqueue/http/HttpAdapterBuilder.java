@@ -33,7 +33,7 @@ public final class HttpAdapterBuilder {
     private @Nullable Path access;
     private @Nullable Tls tls;
 
-    /** Whether {@link #tls} was called, perhaps with null. */
+    /** Whether {@link #tls} was called, possibly with null. */
     private @Nullable Boolean ownTls;
 
     private UnaryOperator<Limits> tuning = UnaryOperator.identity();
@@ -43,8 +43,8 @@ public final class HttpAdapterBuilder {
     }
 
     /**
-     * {@code host:port} to listen on; {@code localhost:3000} unless set. {@code :3000} means all interfaces, and port 0
-     * any free port.
+     * Sets the {@code host:port} to listen on; the default is {@code localhost:3000}. {@code :3000} means all
+     * interfaces, and port 0 any free port.
      */
     public HttpAdapterBuilder address(String address) {
         HostPort.parse("address", address, HostPort.Use.TO_LISTEN_ANYWHERE);
@@ -52,19 +52,23 @@ public final class HttpAdapterBuilder {
         return this;
     }
 
-    /** The largest body of a request in bytes, up to 64 MiB; 1 MiB unless set. A larger body gets the answer 413. */
+    /**
+     * Sets the maximum size of a request body in bytes, up to 64 MiB; the default is 1 MiB. A larger body is rejected
+     * with 413.
+     */
     public HttpAdapterBuilder bodyLimit(int bytes) {
         if (bytes < 1 || bytes > LARGEST_BODY) {
-            throw new IllegalArgumentException("bodyLimit is " + bytes + ": it is 1 to " + LARGEST_BODY);
+            throw new IllegalArgumentException("bodyLimit is " + bytes + ": it must be 1 to " + LARGEST_BODY);
         }
         this.bodyLimit = once("bodyLimit", this.bodyLimit, bytes);
         return this;
     }
 
     /**
-     * Allows an address that other machines can reach; false unless set.
+     * Allows listening on an address that other machines can reach without TLS and authentication; the default is
+     * false.
      *
-     * @param insecure true if everybody who reaches the address may send, receive, and change the membership
+     * @param insecure true to let anyone who can reach the address send, receive, and change the membership
      */
     public HttpAdapterBuilder insecure(boolean insecure) {
         this.insecure = once("insecure", this.insecure, insecure);
@@ -72,12 +76,13 @@ public final class HttpAdapterBuilder {
     }
 
     /**
-     * Speaks HTTPS with this certificate (TLS 1.2 and 1.3), which browsers and clients must trust; unless set, with that
-     * of the node, if it has one. Clients need no certificate. A plain request gets the answer 400, except with
-     * {@link Tls#prefer()}: then it is served, and nobody needs a token yet. {@link #start()} throws
-     * IllegalStateException for bad files.
+     * Serves HTTPS (TLS 1.2 and 1.3) with this certificate, which browsers and clients must trust. The default is the
+     * node's certificate, if it has one. Clients need no certificate. A plain HTTP request is rejected with 400, except
+     * with {@link Tls#prefer()}, which serves it and does not require tokens yet. {@link #start()} throws
+     * IllegalStateException if the files are invalid.
      *
-     * @param tls null for plain HTTP, though the node has a certificate: for a proxy that ends TLS
+     * @param tls null to serve plain HTTP even though the node has a certificate, for use behind a proxy that
+     *     terminates TLS
      */
     public HttpAdapterBuilder tls(@Nullable Tls tls) {
         this.ownTls = once("tls", this.ownTls, true);
@@ -86,9 +91,9 @@ public final class HttpAdapterBuilder {
     }
 
     /**
-     * Lets in only clients whose tokens are in this file, and lets them do only what it says; without it, everybody who
-     * reaches the address may do everything. The launcher's {@code queue token NAME ROLES} makes a token and adds its
-     * line:
+     * Requires clients to authenticate with a token listed in this access file, and limits them to the roles that it
+     * grants. Without an access file, anyone who can reach the address has full access. The launcher's {@code queue
+     * token NAME ROLES} creates a token and adds its line:
      *
      * <pre>
      * shop   sha256:9f86d0…  send          orders*  rate=100/s
@@ -96,9 +101,9 @@ public final class HttpAdapterBuilder {
      * ops    sha256:fd61a0…  admin
      * </pre>
      *
-     * <p>Roles are {@code send}, {@code receive}, {@code browse} and {@code admin}. A changed file is read within about
-     * two seconds. If it is bad, empty or missing then, that is logged, and what it said before stays. {@link #start()}
-     * throws IllegalArgumentException for a bad file.
+     * <p>The roles are {@code send}, {@code receive}, {@code browse} and {@code admin}. The file is reloaded within
+     * about two seconds of a change. If it is then invalid, empty or missing, the problem is logged and the previous
+     * contents stay in effect. {@link #start()} throws IllegalArgumentException if the file is invalid.
      */
     public HttpAdapterBuilder access(Path file) {
         this.access = once("access", this.access, file);
@@ -106,22 +111,22 @@ public final class HttpAdapterBuilder {
     }
 
     /**
-     * Host names by which browsers may reach this server, such as {@code queue1.internal}; none unless set. Browsers
-     * may always use localhost, IP addresses and the host of {@link #address}. Other names are refused, because their
-     * owner could point them at this server and use it from his pages. Other clients may use any name.
+     * Sets additional host names that browsers may use to reach this server, such as {@code queue1.internal}; the
+     * default is none. Browsers may always use localhost, IP addresses and the host of {@link #address}. Other names
+     * are rejected to prevent DNS rebinding. Clients other than browsers may use any name.
      */
     public HttpAdapterBuilder names(String... hosts) {
         for (String host : hosts) {
             if (!host.matches("[A-Za-z0-9._-]{1,253}")) {
                 throw new IllegalArgumentException(
-                        "name \"" + host + "\" is no host name, such as queue1.internal, without a port");
+                        "name \"" + host + "\" is not a host name: use one such as queue1.internal, without a port");
             }
         }
         this.names = once("names", this.names, Set.of(hosts));
         return this;
     }
 
-    /** For tests: changes the limits. */
+    /** Adjusts the limits. Visible for testing. */
     HttpAdapterBuilder tuned(UnaryOperator<Limits> tuning) {
         this.tuning = tuning;
         return this;
@@ -139,7 +144,7 @@ public final class HttpAdapterBuilder {
         InetSocketAddress resolved = address.resolve();
         if (resolved.isUnresolved()) {
             throw new IllegalArgumentException(
-                    "address " + address + ": its host is unknown: give a name or address of this machine");
+                    "address " + address + ": its host is unknown: use a name or address of this machine");
         }
         return resolved;
     }
@@ -147,10 +152,10 @@ public final class HttpAdapterBuilder {
     /**
      * Starts listening.
      *
-     * @throws IllegalArgumentException when other machines can reach the address, and neither {@link #insecure} was set
-     *     nor both {@link #tls} and {@link #access}; or when its host is unknown
-     * @throws IllegalStateException when Undertow is missing, or when the server cannot listen on the address, for
-     *     example because it is in use
+     * @throws IllegalArgumentException if the host is unknown, or if other machines can reach the address and neither
+     *     {@link #insecure} nor both {@link #tls} and {@link #access} are set
+     * @throws IllegalStateException if Undertow is missing, or if the server cannot listen on the address, for example
+     *     because it is in use
      */
     public HttpAdapter start() {
         HostPort listen = HostPort.parse(
@@ -164,13 +169,14 @@ public final class HttpAdapterBuilder {
                 && !(encrypted && access != null && !prefers)) {
             throw new IllegalArgumentException("address " + listen + " can be reached by other machines, and there is "
                     + (prefers
-                            ? "no need of TLS and tokens yet with prefer()"
+                            ? "no enforcement of TLS and tokens with prefer()"
                             : encrypted
                                     ? "no authentication"
                                     : access != null ? "no encryption" : "neither encryption nor" + " authentication")
-                    + ": give .tls(Tls.pem(Path.of(\"certs/node01.pem\"))) and .access(Path.of(\"access.txt\")), with"
-                    + " files that \"queue certs\" and \"queue token\" make; or listen on localhost; or let everybody in"
-                    + " by insecure(true) (the launcher's -insecure)");
+                    + ": set .tls(Tls.pem(Path.of(\"certs/node01.pem\"))) and "
+                    + ".access(Path.of(\"access.txt\")), with files created by \"queue certs\" and \"queue "
+                    + "token\"; or listen on localhost; or allow unauthenticated access with insecure(true)"
+                    + " (the launcher's -insecure)");
         }
         try {
             Class.forName(NEEDED, false, HttpAdapterBuilder.class.getClassLoader());

@@ -12,19 +12,21 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Locale;
 
-/** Writes messages of a {@link NodeDirectory} as lines of JSON, with the fields that they have over HTTP. */
+/** Writes the messages of a {@link NodeDirectory} as JSON Lines, with the same fields as in the HTTP API. */
 public final class MessageLines {
     private final OutputStream out;
 
-    /** @param out is not closed */
+    /**
+     * @param out the destination, which this class does not close
+     */
     public MessageLines(OutputStream out) {
         this.out = out;
     }
 
     /**
-     * Writes one line.
+     * Writes one message as one line.
      *
-     * @throws IOException if the stream refuses it
+     * @throws IOException if writing to the stream fails
      */
     public void write(NodeDirectory.Stored stored) throws IOException {
         MessageStatus<byte[]> status = stored.status();

@@ -38,15 +38,15 @@ public enum Problem {
     CONFLICT(409, "conflict", "The membership does not allow this"),
     STALE(409, "stale-delivery", "The delivery is stale", StaleDeliveryException.class),
     LEASED(409, "leased", "The message is leased"),
-    SESSION_OVER(410, "session-over", "The session or its answer is not known"),
+    SESSION_OVER(410, "session-over", "The session or its result is unknown"),
     KEY_REUSED(422, "key-reused", "The key belongs to a message with other content", KeyReusedException.class),
     TOO_LARGE(413, "too-large", "The body is too large", MessageTooLargeException.class),
     CONDITION(412, "condition", "The condition cannot be checked"),
     ENCODED(415, "encoded", "The body is compressed or encoded"),
     QUEUE_FULL(429, "queue-full", "The queue is full", QueueFullException.class),
-    TOO_OFTEN(429, "too-often", "The client asks too often"),
+    TOO_OFTEN(429, "too-often", "The client exceeded its rate limit"),
     OVERLOADED(429, "overloaded", "This node is overloaded", OverloadedException.class),
-    UNREACHABLE(502, "unreachable", "Nothing answers at that address"),
+    UNREACHABLE(502, "unreachable", "That address is unreachable"),
     NO_LEADER(503, "no-leader", "There is no leader", NoLeaderException.class),
     NODE_FAILED(503, "node-failed", "This node has failed", NodeFailedException.class),
     CLOSING(503, "closing", "This node is shutting down", ClosedException.class),
@@ -69,7 +69,9 @@ public enum Problem {
         this(status, name, title, null);
     }
 
-    /** @param exception the exception of the library that has this answer */
+    /**
+     * @param exception the library exception that maps to this problem
+     */
     Problem(int status, String name, String title, @Nullable Class<? extends RaftQueueException> exception) {
         this.exception = exception;
         this.status = status;
@@ -89,13 +91,13 @@ public enum Problem {
     }
 
     public Response answer(String text) {
-        // The text may quote long input of the client.
+        // The text may quote long client input.
         String detail = text.length() > LONGEST_DETAIL ? text.substring(0, LONGEST_DETAIL) + "…" : text;
         Response answer = Response.error(status, new Details(this, detail)).with("Cache-Control", "no-store");
         return status == UNAVAILABLE || status == TOO_MANY_REQUESTS ? answer.with("Retry-After", "1") : answer;
     }
 
-    /** An exception for handlers to throw when they refuse a request. */
+    /** Returns an exception for a handler to throw to reject the request. */
     public Refusal refuse(String detail) {
         return new Refusal(answer(detail));
     }
@@ -129,7 +131,7 @@ public enum Problem {
         return of(known).answer(detail);
     }
 
-    /** Whether an answer with this status leaves open if the request was applied. */
+    /** Whether a response with this status means that the request may or may not have been applied. */
     public static boolean leavesOpen(int status) {
         return status == 504 || status == 500 || status == 410;
     }
@@ -158,14 +160,14 @@ public enum Problem {
         return INTERNAL;
     }
 
-    /** Thrown by handlers; carries the answer. */
+    /** Thrown by a handler to reject a request; carries the response. */
     public static final class Refusal extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final transient Response answer;
 
         private Refusal(Response answer) {
-            super("refused with " + answer.status(), null, false, false);
+            super("rejected with " + answer.status(), null, false, false);
             this.answer = answer;
         }
 

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The response to a request. The arrays are not copied.
  *
- * @param contentType null when there is no body
- * @param rest what follows the body, if it is too large for the memory; null for nothing
- * @param undelivered runs on the I/O thread if the network did not take the whole answer
+ * @param contentType null if there is no body
+ * @param rest streams the remainder of a body that is too large to buffer; null if there is none
+ * @param undelivered runs on the I/O thread if the response could not be written completely
  * @param error set for an error response, whose body is written later by the route's {@link ErrorFormat}
  */
 public record Response(
@@ -23,11 +23,11 @@ public record Response(
         @Nullable Rest rest,
         Runnable undelivered,
         Problem.@Nullable Details error) {
-    /** The rest of an answer, a piece at a time. */
+    /** Supplies the remainder of a streamed response, one chunk at a time. */
     public interface Rest {
         /**
-         * Completes with the next piece, which is empty after the last one. If it fails, the client has to see that the answer
-         * is not whole. Call it when the piece before is sent.
+         * Returns a future for the next chunk; an empty chunk marks the end. If the future fails, the client must be
+         * able to tell that the response is truncated. Call only after the previous chunk has been sent.
          */
         CompletableFuture<byte[]> next();
     }
@@ -48,12 +48,12 @@ public record Response(
         return new Response(status, null, List.of(), Map.of(), null, NOT_MISSED, error);
     }
 
-    /** Compact JSON; this adds the LF at the end. */
+    /** Returns a response with this compact JSON and a trailing LF. */
     public static Response json(int status, CharSequence json) {
         return of(status, JSON, bytes(json + "\n"));
     }
 
-    /** Plain text. Its last line must end with LF. */
+    /** Returns a plain text response. The text must end with LF. */
     public static Response text(int status, CharSequence text) {
         return of(status, TEXT, bytes(text.toString()));
     }
@@ -62,7 +62,7 @@ public record Response(
         return new Response(status, contentType, List.of(body), Map.of(), null, NOT_MISSED, null);
     }
 
-    /** JSON, without an LF at the end. */
+    /** Returns a response with this JSON, without adding an LF. */
     public static Response json(ResponseBuffer body) {
         return new Response(200, JSON, body.pieces(), Map.of(), null, NOT_MISSED, null);
     }
@@ -85,17 +85,17 @@ public record Response(
         return new Response(status, type, List.of(bytes(text)), headers, rest, undelivered, error);
     }
 
-    /** This answer, with more behind it. */
+    /** Returns a copy of this response that continues with a streamed body. */
     public Response followedBy(Rest more) {
         return new Response(status, contentType, body, headers, more, undelivered, error);
     }
 
-    /** Whether something has to be undone if the answer does not reach its client. */
+    /** Whether something must be undone if the response does not reach the client. */
     public boolean mustArrive() {
         return undelivered != NOT_MISSED;
     }
 
-    /** This answer; {@code whenUndelivered} runs if it does not reach its client. */
+    /** Returns a copy of this response that runs {@code whenUndelivered} if it does not reach the client. */
     public Response orElse(Runnable whenUndelivered) {
         return new Response(status, contentType, body, headers, rest, whenUndelivered, error);
     }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * The body of an answer while it is written. It grows by pieces, because a growing array would be copied and need
- * several times its size. Each piece is reserved before it is allocated.
+ * Buffers a response body while it is built. Grows in chunks, because a growing array would be copied and need several
+ * times its size. Memory is reserved before each allocation.
  */
 public final class ResponseBuffer {
     public static final int PIECE = 64 << 10;
@@ -20,7 +20,9 @@ public final class ResponseBuffer {
     private byte[] last = new byte[FIRST];
     private int size;
 
-    /** @param reserve is told the size of each allocation beforehand, and may throw to refuse it */
+    /**
+     * @param reserve called with the size of each allocation beforehand; may throw to reject it
+     */
     public ResponseBuffer(LongConsumer reserve) {
         this.reserve = reserve;
     }
@@ -61,7 +63,7 @@ public final class ResponseBuffer {
         }
     }
 
-    /** All bytes. Write nothing after this call. */
+    /** Returns the contents. Do not write after this call. */
     public List<byte[]> pieces() {
         var pieces = new ArrayList<>(full);
         pieces.add(Arrays.copyOf(last, size));

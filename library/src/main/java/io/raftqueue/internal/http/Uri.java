@@ -62,7 +62,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
         } catch (CharacterCodingException e) {
-            throw Problem.MALFORMED.refuse(where + " is not UTF-8 after decoding its %");
+            throw Problem.MALFORMED.refuse(where + " is not UTF-8 after percent-decoding");
         }
     }
 
@@ -70,7 +70,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         return c < 128 ? Character.digit(c, 16) : -1;
     }
 
-    /** The value of a parameter, or null. Throws if it is given twice. */
+    /** Returns the value of a parameter, or null if it is absent. Throws if it appears twice. */
     @Nullable
     public String parameter(String name) {
         String found = null;
@@ -85,7 +85,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         return found;
     }
 
-    /** Throws for any other parameter, so that a misspelt one does not go unnoticed. */
+    /** Rejects any other parameter, so that a misspelling does not go unnoticed. */
     public void allowOnly(SortedSet<String> names) {
         for (Parameter parameter : query) {
             if (!names.contains(parameter.name())) {
@@ -95,7 +95,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         }
     }
 
-    /** A duration such as {@code 500ms}, {@code 30s}, {@code 5m}, {@code 1h}. */
+    /** Parses a duration parameter such as {@code 500ms}, {@code 30s}, {@code 5m} or {@code 1h}. */
     public Duration duration(String name, Duration least, Duration most, Duration unset) {
         String given = parameter(name);
         if (given == null) {
@@ -104,7 +104,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         Duration value = TimeText.parse(given);
         if (value == null || value.compareTo(least) < 0 || value.compareTo(most) > 0) {
             throw Problem.MALFORMED.refuse(
-                    name + " is " + shortened(given) + ": it is a number and a unit (ms, s, m, h, d), "
+                    name + " is " + shortened(given) + ": it must be a number and a unit (ms, s, m, h, d), "
                             + TimeText.of(least.toMillis()) + " to " + TimeText.of(most.toMillis()) + ", such as 2s");
         }
         return value;
@@ -117,7 +117,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         }
         if (!given.matches("[0-9]{1,9}") || Integer.parseInt(given) < least || Integer.parseInt(given) > most) {
             throw Problem.MALFORMED.refuse(
-                    name + " is " + shortened(given) + ": it is a whole number from " + least + " to " + most);
+                    name + " is " + shortened(given) + ": it must be a whole number from " + least + " to " + most);
         }
         return Integer.parseInt(given);
     }
@@ -130,7 +130,7 @@ public record Uri(List<String> path, List<Parameter> query) {
     public static long id(String name, String given) {
         if (!given.matches("[1-9][0-9]{0,17}")) {
             throw Problem.MALFORMED.refuse(
-                    name + " is " + shortened(given) + ": the id of a message is a whole number from 1 on");
+                    name + " is " + shortened(given) + ": a message id must be a positive whole number");
         }
         return Long.parseLong(given);
     }
@@ -141,12 +141,12 @@ public record Uri(List<String> path, List<Parameter> query) {
             return false;
         }
         if (!given.equals("true")) {
-            throw Problem.MALFORMED.refuse(name + " is " + shortened(given) + ": it is true or false");
+            throw Problem.MALFORMED.refuse(name + " is " + shortened(given) + ": it must be true or false");
         }
         return true;
     }
 
-    /** Input of a client in quotes, shortened for an error message. */
+    /** Quotes and truncates client input for an error message. */
     public static String shortened(String given) {
         return "\"" + (given.length() > LONGEST_QUOTE ? given.substring(0, LONGEST_QUOTE) + "…" : given) + "\"";
     }

@@ -19,7 +19,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Knows clients by their tokens, and lets them do what the access file says. Without a file everybody may do everything. */
+/**
+ * Authenticates clients by token and authorizes them according to the access file. Without a file, everyone has full
+ * access.
+ */
 public final class AccessControl {
     public static final int NO_TOKEN = 401;
     private static final String BEARER = "bearer ";
@@ -30,7 +33,7 @@ public final class AccessControl {
     private final LogThrottle refusals = new LogThrottle();
     private final MemberAudit members = new MemberAudit();
 
-    /** The requests of known clients, each with the list that knew it. */
+    /** The authenticated requests in flight, each with the access list that authenticated it. */
     private final Map<AuthContext, AccessList> inside = new ConcurrentHashMap<>();
 
     private final AtomicBoolean looking = new AtomicBoolean();
@@ -38,17 +41,17 @@ public final class AccessControl {
     private final @Nullable NodeTls tls;
     private final boolean ownsTls;
 
-    /** How many requests came without TLS, or without a sufficient token, while neither is needed yet. */
+    /** The number of requests without TLS, or without a sufficient token, while neither is enforced yet. */
     private final LongAdder plain = new LongAdder();
 
     private final LongAdder tokenless = new LongAdder();
 
     /**
-     * The guard of one server.
+     * Creates the access control of one server.
      *
-     * @param access null if everybody may do everything
-     * @param tls null if the server speaks without TLS
-     * @param ownsTls whether it belongs to the server, and not to its node
+     * @param access null if everyone has full access
+     * @param tls null if the server does not use TLS
+     * @param ownsTls whether {@code tls} belongs to the server rather than to its node
      */
     public AccessControl(@Nullable CurrentAccess access, @Nullable NodeTls tls, boolean ownsTls) {
         this.access = access;
@@ -61,7 +64,7 @@ public final class AccessControl {
         return tls;
     }
 
-    /** Whether clients are on their way to TLS and tokens, and need neither yet. */
+    /** Whether clients are migrating to TLS and tokens, so that neither is enforced yet. */
     private boolean prefers() {
         return tls != null && tls.prefers();
     }
@@ -73,9 +76,10 @@ public final class AccessControl {
     }
 
     /**
-     * Ways to show a token. Each goes into a header of its own, because browsers read only the first in one.
+     * Returns the {@code WWW-Authenticate} challenges. Each needs its own header, because browsers read only the first
+     * challenge of a header.
      *
-     * @param fromScript whether a script in a browser asks, which would not like the browser to ask the user, too
+     * @param fromScript whether the request comes from a script, which does not want the browser to prompt the user
      */
     public static List<String> challenges(boolean fromScript) {
         return fromScript
@@ -83,7 +87,7 @@ public final class AccessControl {
                 : List.of("Basic realm=\"RaftQueue, with the token as password\", charset=\"UTF-8\"", "Bearer");
     }
 
-    /** Finds out who makes a request. */
+    /** Identifies the principal of a request. */
     public void meet(AuthContext call) {
         if (tls != null && !call.isSecure()) {
             if (!prefers()) {
@@ -105,30 +109,29 @@ public final class AccessControl {
                 authorization == null
                         ? "there is no token"
                         : token == null
-                                ? "the header Authorization is neither Bearer, nor Basic with a token as password"
+                                ? "the Authorization header is neither Bearer, nor Basic with a token as " + "password"
                                 : "this token is not in the access file of this node"));
         if (client != null) {
-            inside.put(call, list); // last, because look() may change the visitor from now on
+            inside.put(call, list); // last, because from here on refresh() may replace the principal
         }
     }
 
-    /** Throws a refusal with 400 if a request came without TLS, and it is needed. */
+    /** Rejects the request with 400 if TLS is required and was not used. */
     public void checkSecure(AuthContext call, HttpServerExchange exchange) {
         if (tls != null && !tls.prefers() && !call.isSecure()) {
             String host = call.header("Host");
             throw audited(
-                    Problem.USE_HTTPS.refuse(
-                            "nothing was done: begin the address with https://"
-                                    + (host == null ? "" : ", as in https://" + host)
-                                    + (call.header("Authorization") == null
-                                            ? ""
-                                            : "; others may have read the token of this request on its way, so make a new one")),
+                    Problem.USE_HTTPS.refuse("nothing was done: begin the address with https://"
+                            + (host == null ? "" : ", as in https://" + host)
+                            + (call.header("Authorization") == null
+                                    ? ""
+                                    : "; the token of this request was sent unencrypted, so create " + "a new one")),
                     call,
                     exchange);
         }
     }
 
-    /** Throws a refusal with 401, 403 or 429 if the client may not make this request. */
+    /** Rejects the request with 401, 403 or 429 if the client may not make it. */
     public void admit(AuthContext call, Permission permission, HttpServerExchange exchange) {
         if (access != null && prefers() && !call.principal().meets(permission, call.uri())) {
             tokenless.increment();
@@ -151,7 +154,7 @@ public final class AccessControl {
             Audit.log(
                     call.principal().name(),
                     address(exchange),
-                    // Without the query, which may have the text of an error, and so a part of a message.
+                    // Omit the query, which may contain an error text and thus part of a message.
                     "refused with " + refusal.answer().status() + ": " + exchange.getRequestMethod() + " "
                             + exchange.getRequestPath());
         }
@@ -162,7 +165,10 @@ public final class AccessControl {
         inside.remove(call);
     }
 
-    /** The token of a header, as {@code Bearer TOKEN}, or as the password of any user; null if it is malformed. */
+    /**
+     * Extracts the token from {@code Bearer TOKEN}, or from the Basic password of any user. Returns null if the header
+     * is malformed.
+     */
     private static @Nullable String token(String given) {
         if (given.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
             return given.substring(BEARER.length()).strip();
@@ -181,8 +187,9 @@ public final class AccessControl {
     }
 
     /**
-     * Looks whether the file or the members changed, and ends requests that would not be let in now. AuthContext it about once a
-     * second. While a disk hangs, further calls return at once, because they share a few threads with the requests.
+     * Checks for changes to the access file and the membership, and ends requests that are no longer authorized. Call
+     * about once a second. While a call is stuck on the disk, further calls return immediately, because they share a
+     * few threads with requests.
      */
     public void look(RaftNode node) {
         if (access != null && looking.compareAndSet(false, true)) {
@@ -216,7 +223,7 @@ public final class AccessControl {
         call.principal(new Principal(
                 before == null ? null : now.same(before),
                 call.principal().free(),
-                "the token was taken away while the request waited"));
+                "the token was revoked while the request was waiting"));
         try {
             call.principal().check(call.permission(), call.uri());
         } catch (Problem.Refusal refusal) {
@@ -224,18 +231,21 @@ public final class AccessControl {
         }
     }
 
-    /** For {@code /metrics}: requests so far that will be refused when TLS and tokens are needed; empty if they are. */
+    /**
+     * Returns, for {@code /metrics}, the number of requests that would have been rejected if TLS and tokens were
+     * enforced; empty if they are.
+     */
     public Map<String, Long> unprepared() {
         return prefers() ? Map.of("plain", plain.sum(), "tokenless", tokenless.sum()) : Map.of();
     }
 
-    /** The digest of the access file; null without one. */
+    /** Returns the digest of the access file, or null if there is none. */
     @Nullable
     public String digest() {
         return access == null ? null : access.list().digest();
     }
 
-    /** Writes down what operators did. */
+    /** Writes an admin request to the audit log. */
     public void audit(AuthContext call, HttpServerExchange exchange, Response answer) {
         int status = answer.status();
         if (access != null && call.permission().role() == ClientRole.ADMIN) {
@@ -245,7 +255,7 @@ public final class AccessControl {
         }
     }
 
-    /** Writes down what an operator did by a request that may do anything. */
+    /** Writes an admin action to the audit log, for routes whose permission does not identify it as one. */
     public void did(AuthContext call, String what) {
         if (access != null) {
             Audit.log(call.principal().name(), call.peer(), what);

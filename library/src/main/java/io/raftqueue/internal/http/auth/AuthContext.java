@@ -22,12 +22,12 @@ public interface AuthContext {
 
     Principal principal();
 
-    /** Sets who makes the request: before the handler runs, and again when the access file changes. */
+    /** Sets the principal: before the handler runs, and again when the access file changes. */
     void principal(Principal principal);
 
     /** Returns what the request's route requires. */
     Permission permission();
 
-    /** Ends the request's wait, because its permission was revoked. Work that is under way is completed. */
+    /** Ends the request's wait, because its permission was revoked. Work in progress is completed. */
     void refused(Problem.Refusal refusal);
 }

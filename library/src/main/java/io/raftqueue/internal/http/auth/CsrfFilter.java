@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Refuses requests that a page of another site makes through a user's browser: no log-in would stop them, because
- * the browser adds the password by itself.
+ * Rejects cross-site requests made through a user's browser. Authentication does not stop them, because the browser
+ * adds the credentials automatically.
  */
 public final class CsrfFilter {
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}|\\[[0-9a-f:.%]+]");
@@ -25,8 +25,8 @@ public final class CsrfFilter {
     }
 
     /**
-     * Whether a browser asks for a web page. Java's HttpURLConnection accepts HTML too, but should get plain text, as
-     * curl does.
+     * Whether a browser is requesting a web page. Java's HttpURLConnection also accepts HTML, but should get plain text
+     * like curl.
      */
     public static boolean wantsHtml(HttpServerExchange exchange) {
         String accept = exchange.getRequestHeaders().getFirst(Headers.ACCEPT);
@@ -38,46 +38,47 @@ public final class CsrfFilter {
     }
 
     /**
-     * Throws a refusal with 403 if another site may have caused the request.
+     * Rejects the request with 403 if another site may have caused it.
      *
      * @param unsafeGet whether the request is a GET that removes a message
-     * @param known whether the name of the host proves itself: by a certificate, or because a browser has no token for others
+     * @param hostTrusted whether DNS rebinding is ruled out, by a certificate or because a browser sends its token only
+     *     to this host
      */
     public void check(HttpServerExchange exchange, boolean unsafeGet, boolean known) {
         HeaderMap headers = exchange.getRequestHeaders();
         String site = headers.getFirst("Sec-Fetch-Site");
         if (site != null && !site.equals("none") && !site.equals("same-origin")) {
-            throw Problem.FOREIGN_PAGE.refuse("the browser says that a page of another site sent it (Sec-Fetch-Site)");
+            throw Problem.FOREIGN_PAGE.refuse("the browser reports a cross-site request (Sec-Fetch-Site)");
         }
         String host = headers.getFirst(Headers.HOST);
         String origin = headers.getFirst(Headers.ORIGIN);
-        // A proxy may have changed the host, which the browser compared itself if it names the site.
+        // A proxy may have rewritten Host; with Sec-Fetch-Site, the browser has already compared the origins.
         boolean own = "same-origin".equals(site);
         if (!own && origin != null && (host == null || !origin.endsWith("//" + host))) {
-            throw Problem.FOREIGN_PAGE.refuse("the browser says that a page of another site sent it (Origin); if it was"
-                    + " this server's own, a proxy before this server has to pass on the header Host");
+            throw Problem.FOREIGN_PAGE.refuse(
+                    "the browser reports a cross-site request (Origin); if it came from this server's web UI, the"
+                            + " proxy in front of this server must forward the Host header");
         }
         if (!isBrowser(headers)) {
             return;
         }
         if (host != null && !known && !isOurs(host)) {
-            // The owner of a host name can point it at this server. Then the browser takes his pages for this server's
-            // own.
+            // DNS rebinding: the owner of a host name can point it at this server, making their pages same-origin.
             throw Problem.FOREIGN_PAGE.refuse("the browser used the host name " + Uri.shortened(host)
                     + ", which is not a name of this server: use localhost or an IP address, or start the server with"
                     + " -host and that name");
         }
         if (site == null && unsafeGet) {
-            // Browsers name the asking site only to https and loopback addresses.
+            // Browsers send Sec-Fetch-Site only to HTTPS and loopback addresses.
             throw Problem.FOREIGN_PAGE.refuse(
                     "this request removes a message, and the browser does not say which site" + " sent it: use curl");
         }
     }
 
     /**
-     * Over plain HTTP, browsers name neither the site nor, with a GET, the origin. What they always send are a language
-     * and an agent that begins like this. Each alone is also sent by programs: the agent by PowerShell and WinHTTP, the
-     * language by Deno, Node.js and Apple's URLSession.
+     * Over plain HTTP, browsers send neither Sec-Fetch-Site nor, for a GET, Origin. They always send Accept-Language
+     * and a Mozilla user agent. Other clients send only one of the two: PowerShell and WinHTTP the user agent; Deno,
+     * Node.js and Apple's URLSession the language.
      */
     private static boolean isBrowser(HeaderMap headers) {
         if (headers.contains("Sec-Fetch-Mode") && !headers.contains("Sec-Fetch-Site")) {

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Lets one event a second through from each source. Remembers the sources of the last second, but no more than 1,000. */
+/** Allows one event per second from each source. Tracks at most 1,000 sources. */
 final class LogThrottle {
     private static final int MOST = 1_000;
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -26,7 +26,7 @@ final class LogThrottle {
         if (before != null && now - before < PAUSE_NANOS) {
             return false;
         }
-        last.remove(source); // so that it becomes the youngest
+        last.remove(source); // reinsert to make it the newest entry
         last.put(source, now);
         return true;
     }

@@ -8,11 +8,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes into the audit log who became a member, and who is none any more. A member joins by its certificate, without a
- * request that could be written down. Used by one thread at a time.
+ * Writes membership changes to the audit log. A member joins with its certificate, so there is no request to audit. Not
+ * thread-safe.
  */
 final class MemberAudit {
-    /** The address of each member at the last look; null before this node belonged to a cluster. */
+    /** The address of each member at the last check; null until this node belongs to a cluster. */
     private @Nullable Map<String, String> before;
 
     void look(NodeStatus status) {

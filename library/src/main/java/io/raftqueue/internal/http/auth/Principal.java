@@ -7,16 +7,16 @@ import io.raftqueue.internal.http.Uri;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who made a request, and what he may do.
+ * The identity and permissions of a request's caller.
  *
- * @param client null if he showed no valid token
- * @param free whether he may do everything, because tokens are not needed here, or not yet
- * @param flaw what is wrong with his token, or that there is none
+ * @param client null if no valid token was presented
+ * @param unrestricted whether the caller has full access, because tokens are not enforced
+ * @param authError why authentication failed, for the error message
  */
 public record Principal(@Nullable Client client, boolean free, String flaw) {
     public static final Principal ANYBODY = new Principal(null, true, "");
 
-    /** Whether nothing is known about him: nobody spends much on his requests. */
+    /** Whether the caller is unauthenticated, in which case the server spends few resources on the request. */
     public boolean isStranger() {
         return !free && client == null;
     }
@@ -25,7 +25,7 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
         return client == null ? "-" : client.name();
     }
 
-    /** Whether he may hear more than whether the node is well. */
+    /** Whether the caller may see more than the node's basic health. */
     public boolean seesDetails() {
         return free || (client != null && client.maySomewhere(ClientRole.BROWSE));
     }
@@ -34,19 +34,19 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
         return free || (client != null && client.may(role, queue));
     }
 
-    /** Whether he may do this with all queues, and with the node itself. */
+    /** Whether the caller has this role for all queues and for the node itself. */
     public boolean mayEverywhere(ClientRole role) {
         return free || (client != null && client.mayEverywhere(role));
     }
 
-    /** Throws a refusal with 403 if he may not do this with the queue. */
+    /** Rejects the request with 403 if the caller lacks this role for the queue. */
     public void check(ClientRole role, String queue) {
         if (!may(role, queue)) {
             throw forbidden(role, "queue " + Uri.shortened(queue));
         }
     }
 
-    /** Whether his token alone is enough for this request. */
+    /** Whether the token alone would authorize this request. */
     boolean meets(Permission permission, Uri uri) {
         try {
             new Principal(client, false, flaw).check(permission, uri);
@@ -56,7 +56,7 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
         }
     }
 
-    /** Throws a refusal with 401 or 403 if he may not make this request. */
+    /** Rejects the request with 401 or 403 if the caller may not make it. */
     public void check(Permission permission, Uri uri) {
         ClientRole role = permission.role();
         if (!permission.requiresToken() || free) {
@@ -64,9 +64,9 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
         }
         if (client == null) {
             String word = role == null ? "send" : role.word();
-            throw Problem.NO_TOKEN.refuse(flaw + ": this needs " + (role == null ? "a role" : "role " + word)
-                    + "; \"queue token NAME " + word + "\" on a node makes a token, to send as"
-                    + " \"Authorization: Bearer TOKEN\"");
+            throw Problem.NO_TOKEN.refuse(
+                    flaw + ": this needs " + (role == null ? "a role" : "role " + word) + "; \"queue token NAME " + word
+                            + "\" on a node creates a token, to send as \"Authorization: Bearer TOKEN\"");
         }
         if (role == null) {
             return;
@@ -91,6 +91,6 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
     private Problem.Refusal forbidden(ClientRole role, String queue) {
         return Problem.NOT_ALLOWED.refuse("this needs role " + role.word() + " for " + queue + ", and client " + name()
                 + " has only: " + (client == null ? "nothing" : client.allowed())
-                + "; its line in the access file can be changed");
+                + "; to grant it, edit the client's line in the access file");
     }
 }

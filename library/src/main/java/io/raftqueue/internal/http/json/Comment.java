@@ -12,19 +12,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of {@code /send}. It is read as Go's {@code encoding/json} does: names match in any case, the last of
- * repeated names counts, null removes an earlier timestamp but no earlier text, and unknown names are dropped.
+ * The body of {@code /send}. Parsed like Go's {@code encoding/json}: field names are case-insensitive, the last
+ * duplicate wins, null clears an earlier timestamp but not an earlier string, and unknown fields are dropped.
  *
- * @param timestamp null when there is none
- * @param dropped the first few unknown names
+ * @param timestamp null if absent
+ * @param dropped the names of the first few unknown fields
  */
 public record Comment(@Nullable String timestamp, String author, String content, List<String> dropped) {
     private static final int MOST_DROPPED = 5;
 
     /**
-     * Reads one comment.
+     * Parses one comment.
      *
-     * @throws IOException with a message that says what is wrong
+     * @throws IOException if the body is invalid; the message gives the reason
      */
     public static Comment parse(byte[] body) throws IOException {
         if (new String(body, StandardCharsets.UTF_8).isBlank()) {
@@ -62,7 +62,10 @@ public record Comment(@Nullable String timestamp, String author, String content,
         }
     }
 
-    /** The JSON that is stored and that {@code /recieve} returns: compact, in this order, without empty fields. */
+    /**
+     * Returns the JSON that is stored and that {@code /recieve} returns: compact, in this field order, without empty
+     * fields.
+     */
     public byte[] toJson() {
         var json = new StringBuilder(64 + author.length() + content.length()).append('{');
         if (timestamp != null) {

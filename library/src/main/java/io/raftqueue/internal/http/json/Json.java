@@ -22,14 +22,14 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes JSON. Input must be valid UTF-8, and every character is returned unchanged. A byte order mark before
- * it, which some editors and tools write, is skipped.
+ * Reads and writes JSON. Input must be valid UTF-8, and every character is returned unchanged. A leading byte order
+ * mark, which some editors and tools write, is skipped.
  */
 public final class Json {
     private static final int DEEPEST = 10_000;
 
-    // The size of a body is already limited, so Jackson has to limit only the nesting. Applications bring their own
-    // version of Jackson, so this uses only what 2.15 has; names keep its limit of 50,000 characters.
+    // The body size is already limited, so Jackson only has to limit nesting. Applications bring their own Jackson
+    // version, so this uses only the 2.15 API; names keep its limit of 50,000 characters.
     private static final JsonFactory FACTORY = new JsonFactoryBuilder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNestingDepth(DEEPEST)
@@ -43,7 +43,7 @@ public final class Json {
 
     private Json() {}
 
-    /** A parser of these bytes, which must be UTF-8. */
+    /** Returns a parser for these bytes, which must be UTF-8. */
     public static JsonParser parser(byte[] bytes) throws IOException {
         CharBuffer chars;
         try {
@@ -56,7 +56,7 @@ public final class Json {
         return FACTORY.createParser(chars.array(), chars.arrayOffset(), chars.remaining());
     }
 
-    /** Where the JSON begins: behind the byte order mark, if there is one. */
+    /** Returns the offset of the JSON, after the byte order mark if there is one. */
     private static int begin(byte[] bytes) {
         boolean marked =
                 bytes.length >= 3 && bytes[0] == (byte) 0xef && bytes[1] == (byte) 0xbb && bytes[2] == (byte) 0xbf;
@@ -83,7 +83,7 @@ public final class Json {
         }
     }
 
-    /** The text at the parser. Throws for any other value. */
+    /** Returns the string at the parser's position. Throws for any other type of value. */
     public static String text(String name, JsonParser value) throws IOException {
         if (value.currentToken() != JsonToken.VALUE_STRING) {
             throw new IOException(name + " is " + kind(value.currentToken()) + ", not a string");
@@ -91,7 +91,7 @@ public final class Json {
         return value.getText();
     }
 
-    /** The error message without the excerpt of the input that Jackson adds. */
+    /** Returns the error message without the input excerpt that Jackson adds. */
     public static String complaint(IOException e) {
         if (e instanceof com.fasterxml.jackson.core.JsonProcessingException json) {
             String at = json.getLocation() == null
@@ -109,7 +109,7 @@ public final class Json {
         }
     }
 
-    /** The JSON without white space between its tokens; null when the bytes are not one JSON value. */
+    /** Returns the JSON without whitespace between tokens, or null if the bytes are not a single JSON value. */
     public static byte @Nullable [] compact(byte[] bytes) {
         if (!isJson(bytes)) {
             return null;
@@ -119,7 +119,7 @@ public final class Json {
         return out.toByteArray();
     }
 
-    /** Whether the bytes are one JSON value. Decodes piece by piece: a copy as characters would be larger. */
+    /** Whether the bytes are a single JSON value. Decodes incrementally to avoid a larger copy as characters. */
     public static boolean isJson(byte[] bytes) {
         var json = new ByteArrayInputStream(bytes, begin(bytes), bytes.length - begin(bytes));
         var characters = new InputStreamReader(json, StandardCharsets.UTF_8.newDecoder());
@@ -135,12 +135,15 @@ public final class Json {
         }
     }
 
-    /** Whether the bytes are one JSON value that all usual parsers read when it is {@linkplain OddJson#mended mended}. */
+    /**
+     * Whether the bytes are a single JSON value that common parsers accept once it is {@linkplain
+     * JsonSanitizer#sanitize sanitized}.
+     */
     static boolean isReadable(byte[] bytes) {
         return isJson(bytes) && JsonSanitizer.complaint(bytes) == null;
     }
 
-    /** Why the bytes are not {@linkplain #isReadable readable}. */
+    /** Explains why the bytes are not {@linkplain #isReadable readable}. */
     public static String oddity(byte[] bytes) {
         try (JsonParser parser = parser(bytes)) {
             if (parser.nextToken() == null) {
@@ -150,7 +153,7 @@ public final class Json {
             expectEnd(parser);
             return String.valueOf(JsonSanitizer.complaint(bytes));
         } catch (IOException e) {
-            return "it is no JSON: " + complaint(e);
+            return "it is not JSON: " + complaint(e);
         }
     }
 
@@ -160,7 +163,7 @@ public final class Json {
         return json != null && (json[0] == '{' || json[0] == '[');
     }
 
-    /** Whether a body that may be left out says nothing. Many clients send one of these when they have none. */
+    /** Whether an optional body is effectively empty. Many clients send one of these values in place of no body. */
     public static boolean saysNothing(byte[] body) {
         return body.length == 0
                 || (body.length < 64
@@ -170,7 +173,7 @@ public final class Json {
                                                 .replaceAll("\\s", "")));
     }
 
-    /** Writes the JSON without white space between its tokens. */
+    /** Writes the JSON without whitespace between tokens. */
     public static void compact(byte[] json, IntConsumer out) {
         boolean inString = false;
         for (int i = begin(json); i < json.length; i++) {
@@ -189,7 +192,7 @@ public final class Json {
         }
     }
 
-    /** Writes the compact JSON over the bytes, from the first one on. What is behind its end means nothing. */
+    /** Compacts the JSON in place, starting at index 0. The bytes after its new end are undefined. */
     public static void compactInPlace(byte[] json) {
         int[] end = {0};
         compact(json, b -> json[end[0]++] = (byte) b);
@@ -231,7 +234,7 @@ public final class Json {
         return quote(new StringBuilder(text.length() + 16), text).toString();
     }
 
-    /** Appends the text as a JSON string. A surrogate without its partner is no character, and is replaced. */
+    /** Appends the text as a JSON string, replacing unpaired surrogates with U+FFFD. */
     public static StringBuilder quote(StringBuilder out, String text) {
         out.append('"');
         for (int i = 0; i < text.length(); i++) {

@@ -4,17 +4,17 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JSON that the grammar allows, but that usual parsers refuse. Within an answer, it would make the other messages and
- * their receipts unreadable, too.
+ * Detects JSON that is grammatically valid but that common parsers reject. Embedded in a response, it would also make
+ * the other messages and their receipts unreadable.
  */
 public final class JsonSanitizer {
-    /** The strictest common limit is 64 levels, that of .NET. An answer has three levels around a payload. */
+    /** The strictest common limit is .NET's 64 levels. A response adds three levels around a payload. */
     private static final int MOST_LEVELS = 61;
 
-    /** The limit of Jackson. */
+    /** Jackson's limit. */
     private static final int LONGEST_NUMBER = 1_000;
 
-    /** No shorter number without an exponent is too large for a double. */
+    /** A number without an exponent and at most this long always fits in a double. */
     private static final int SURELY_FINITE = 308;
 
     private static final byte[] REPLACEMENT = "fffd".getBytes(StandardCharsets.ISO_8859_1);
@@ -28,15 +28,12 @@ public final class JsonSanitizer {
         this.mended = json;
     }
 
-    /** What a usual parser may refuse in this valid JSON when it is {@link #mended}; null when there is nothing. */
+    /** Returns why a common parser may reject this valid JSON even after {@link #sanitize}, or null. */
     static @Nullable String complaint(byte[] json) {
         return new JsonSanitizer(json).read();
     }
 
-    /**
-     * This valid JSON with U+FFFD for each half of a surrogate pair, as a text has that was cut within an emoji. The same
-     * array if there is none.
-     */
+    /** Replaces each unpaired surrogate in this valid JSON with U+FFFD. Returns the same array if there is none. */
     public static byte[] mended(byte[] json) {
         var odd = new JsonSanitizer(json);
         String unused = odd.read();
@@ -64,9 +61,9 @@ public final class JsonSanitizer {
         return null;
     }
 
-    /** Only escapes can have half a pair: UTF-8 has no surrogates. */
+    /** Only escapes can encode an unpaired surrogate: UTF-8 has no surrogates. */
     private void readString() {
-        int high = 0; // the place of the digits of a high surrogate without its other half yet
+        int high = 0; // offset of the hex digits of a high surrogate that is not yet paired
         for (at++; json[at] != '"'; at++) {
             int digits = 0;
             char unit = 0;

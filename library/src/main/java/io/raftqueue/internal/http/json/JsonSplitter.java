@@ -1,23 +1,25 @@
 package io.raftqueue.internal.http.json;
 
-/** Finds the elements of a compact JSON array, or the members of an object, one after the other. Copies nothing. */
+/** Iterates over the elements of a compact JSON array or the members of an object, without copying. */
 public final class JsonSplitter {
     private final byte[] json;
     private int at;
     private boolean ended;
 
-    /** Where the part is that {@link #next} found, and where it ends. */
+    /** The start and end offsets of the part found by {@link #next}. */
     public int begin;
 
     public int end;
 
-    /** @param from behind the first bracket */
+    /**
+     * @param from the offset after the opening bracket
+     */
     public JsonSplitter(byte[] json, int from) {
         this.json = json;
         this.at = from;
     }
 
-    /** Finds the next part; false if there is none. */
+    /** Advances to the next part; returns false if there is none. */
     public boolean next() {
         begin = at;
         int depth = 0;
@@ -39,7 +41,7 @@ public final class JsonSplitter {
         return false;
     }
 
-    /** The place of the quote that ends the string which begins there. */
+    /** Returns the offset of the closing quote of the string that starts at {@code begin}. */
     public static int endOfString(byte[] json, int begin) {
         int at = begin + 1;
         while (json[at] != '"') {

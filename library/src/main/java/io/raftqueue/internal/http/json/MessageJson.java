@@ -28,12 +28,12 @@ public final class MessageJson {
     /** A multiple of three, so that only the end has padding. */
     private static final int BASE64_STEP = 3 << 10;
 
-    /** The header that has the group of a message: see {@link io.raftqueue.Message}. */
+    /** The header that carries a message's group: see {@link io.raftqueue.Message}. */
     private static final String GROUP = ":group";
 
     public static final String OCTETS = "application/octet-stream";
 
-    /** How an answer shows a payload. */
+    /** How a payload is represented in a response. */
     public enum Form {
         JSON,
         TEXT,
@@ -50,10 +50,10 @@ public final class MessageJson {
     private MessageJson() {}
 
     /**
-     * The answer {@code {"messages":[…]}}.
+     * Returns the response {@code {"messages":[…]}}.
      *
-     * @param more fields of each message, each with a comma before it
-     * @param reserve is told the size of each allocation beforehand
+     * @param more supplies additional fields for each message, each preceded by a comma
+     * @param reserve called with the size of each allocation beforehand
      */
     public static Response list(List<EncodedMessage> messages, IntFunction<String> more, LongConsumer reserve) {
         var out = new ResponseBuffer(reserve);
@@ -70,7 +70,7 @@ public final class MessageJson {
         return messages.stream().mapToLong(each -> each.payload().length).sum();
     }
 
-    /** Writes the fields of a message, and the end of the object. */
+    /** Writes the fields of a message and the closing brace. */
     public static void append(ResponseBuffer out, EncodedMessage message, String more) {
         out.write("\"id\":\"" + message.id() + "\",\"sentAt\":\"" + message.sentAt() + "\",\"contentType\":"
                 + Json.quote(message.contentType()));
@@ -97,7 +97,7 @@ public final class MessageJson {
             case JSON -> {
                 byte[] mended = JsonSanitizer.mended(payload);
                 Json.compact(mended, out::write);
-                if (mended != payload) { // who needs every character has the bytes, too
+                if (mended != payload) { // also include the exact bytes, for clients that need the original
                     out.write(",\"payloadBase64\":");
                     base64(payload, out);
                 }
@@ -137,8 +137,8 @@ public final class MessageJson {
     }
 
     /**
-     * The content type of a body. It is guessed if the request has none, if it has the default of {@code curl -d}, or a
-     * range such as {@code *}{@code /*}, which tells nobody what it is.
+     * Returns the content type of a body. The type is sniffed if the request has none, has the default of {@code curl
+     * -d}, or has a wildcard such as {@code *}{@code /*}.
      */
     public static String contentType(@Nullable String given, byte[] body) {
         if (given != null
@@ -152,13 +152,16 @@ public final class MessageJson {
         return Json.isUtf8(body) ? Response.TEXT : OCTETS;
     }
 
-    /** The elements of a JSON array, compact; null when it is none. Throws if there are too many for a batch. */
+    /**
+     * Returns the compacted elements of a JSON array, or null if the body is not an array. Throws if there are too many
+     * for a batch.
+     */
     public static @Nullable List<byte[]> elements(byte[] body) {
         byte[] json = Json.compact(body);
         return json == null || json[0] != '[' ? null : parts(json);
     }
 
-    /** The members of a JSON object, compact and in order. */
+    /** Returns the compacted members of a JSON object, in order. */
     public static Map<String, byte[]> members(byte[] body) throws IOException {
         byte[] json = Json.compact(body);
         if (json == null) {
@@ -167,28 +170,31 @@ public final class MessageJson {
         return membersOfCompact(json);
     }
 
-    /** The members of JSON that was read before, and is compact. */
+    /** Returns the members of JSON that is already validated and compact. */
     public static Map<String, byte[]> membersOfCompact(byte[] json) throws IOException {
         if (json[0] != '{') {
-            throw new IOException("it is no JSON object");
+            throw new IOException("it is not a JSON object");
         }
         Map<String, byte[]> members = new LinkedHashMap<>();
         for (byte[] part : parts(json)) {
             int value = JsonSplitter.endOfString(part, 0) + 2;
             String name = name(part, 0);
             if (members.put(name, Arrays.copyOfRange(part, value, part.length)) != null) {
-                throw new IOException(Uri.shortened(name) + " is there twice");
+                throw new IOException(Uri.shortened(name) + " appears twice");
             }
         }
         return members;
     }
 
-    /** The name of the member that begins there. */
+    /** Returns the name of the member that starts at {@code begin}. */
     public static String name(byte[] json, int begin) throws IOException {
         return text(Arrays.copyOfRange(json, begin, JsonSplitter.endOfString(json, begin) + 1));
     }
 
-    /** The text of a JSON string that was read before. A parser for each one would take most of the time of a large batch. */
+    /**
+     * Decodes a JSON string that is already validated. Creating a parser per string would dominate the time of a large
+     * batch.
+     */
     public static String text(byte[] string) throws IOException {
         for (byte b : string) {
             if (b == '\\') {
@@ -211,14 +217,14 @@ public final class MessageJson {
     }
 
     /**
-     * Throws a refusal with 413 if a batch has too many messages.
+     * Rejects the request with 413 if a batch has too many messages.
      *
-     * @param before how many parts there are before this one
+     * @param before the number of parts before this one
      */
     public static void checkNumber(int before) {
         if (before == MOST_ELEMENTS) {
-            throw Problem.TOO_LARGE.refuse(
-                    "the batch has more than " + MOST_ELEMENTS + " messages; none was stored: send it in parts");
+            throw Problem.TOO_LARGE.refuse("the batch has more than " + MOST_ELEMENTS
+                    + " messages; none was stored: split it into smaller batches");
         }
     }
 }

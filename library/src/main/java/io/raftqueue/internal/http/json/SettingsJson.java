@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** The settings of a queue as JSON. Limits are whole numbers, times are strings such as {@code "30s"}. */
+/** Converts queue settings to and from JSON. Limits are integers; durations are strings such as {@code "30s"}. */
 public final class SettingsJson {
     private SettingsJson() {}
 
@@ -25,14 +25,14 @@ public final class SettingsJson {
         return json.append('}');
     }
 
-    /** Reads a change of some settings. Others stay; an empty body changes none. */
+    /** Parses a partial update. Omitted settings keep their values, so an empty body changes nothing. */
     public static UnaryOperator<QueueSettings> read(byte[] body) throws IOException {
         Map<QueueSetting, Long> changes = new LinkedHashMap<>();
         if (body.length > 0) {
             Json.object(body, (name, value) -> {
                 QueueSetting setting = QueueSetting.named(name);
                 if (changes.put(setting, value(setting, value)) != null) {
-                    throw new IOException(name + " is there twice");
+                    throw new IOException(name + " appears twice");
                 }
             });
         }
@@ -47,7 +47,7 @@ public final class SettingsJson {
         return setting.read(value.getText());
     }
 
-    /** Whether the value has quotes: limits and flags have none. */
+    /** Whether the value is a JSON string; limits and flags are not. */
     private static boolean isText(QueueSetting setting) {
         return setting.kind() == QueueSetting.Kind.TIME;
     }

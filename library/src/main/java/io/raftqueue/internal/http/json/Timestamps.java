@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Timestamps by RFC 3339, formatted as Go does: with the offset that was sent ({@code Z} for zero), and up to nine
- * digits of a second without trailing zeros. Dates and times that do not exist are refused.
+ * RFC 3339 timestamps, formatted like Go: with the original offset ({@code Z} for zero), and up to nine fractional
+ * digits without trailing zeros. Nonexistent dates and times are rejected.
  */
 final class Timestamps {
     private static final Pattern RFC_3339 = Pattern.compile("([0-9]{4})-([0-9]{2})-([0-9]{2})"
@@ -16,9 +16,9 @@ final class Timestamps {
     private Timestamps() {}
 
     /**
-     * The timestamp in the form that is stored.
+     * Returns the timestamp in its stored form.
      *
-     * @throws IllegalArgumentException with a message that says what is wrong
+     * @throws IllegalArgumentException if it is invalid; the message gives the reason
      */
     static String normalized(String given) {
         Matcher m = RFC_3339.matcher(given);

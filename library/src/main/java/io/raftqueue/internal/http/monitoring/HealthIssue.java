@@ -3,13 +3,13 @@ package io.raftqueue.internal.http.monitoring;
 import java.util.List;
 
 /**
- * Something that people should know first.
+ * A problem that needs an operator's attention.
  *
- * @param kind a word for programs, such as {@code dead-letters}
- * @param grave whether requests fail or wait because of it
- * @param what is wrong, in one sentence
- * @param cure what to do
- * @param queues the first ones of those that are concerned; empty if it is about nodes
+ * @param kind a machine-readable identifier, such as {@code dead-letters}
+ * @param critical whether it causes requests to fail or wait
+ * @param description the problem, in one sentence
+ * @param remedy what to do about it
+ * @param queues the first few affected queues; empty if the issue concerns nodes
  */
 record HealthIssue(String kind, boolean grave, String what, String cure, List<String> queues) {
     static HealthIssue ofNode(String kind, boolean grave, String what, String cure) {

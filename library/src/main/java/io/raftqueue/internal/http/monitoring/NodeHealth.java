@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** What is wrong with the nodes of a cluster, in words, as far as one of them knows. */
+/** Describes the health issues of a cluster's nodes, as seen by one of them. */
 final class NodeHealth {
     private static final int LONG_MILLIS = 3_000;
     private static final int SLOW_MILLIS = 500;
@@ -22,7 +22,7 @@ final class NodeHealth {
         this.status = status;
     }
 
-    /** The gravest first. */
+    /** Returns the issues, most severe first. */
     static List<HealthIssue> of(NodeStatus status) {
         var issues = new NodeHealth(status);
         if (status.failed()) {
@@ -30,7 +30,7 @@ final class NodeHealth {
                     "failed",
                     true,
                     status.id() + " has failed: " + status.lastError(),
-                    "Use another node. Keep the directory of this one, and start it with an empty one.");
+                    "Use another node. Keep this node's data directory, and restart it with an empty one.");
         } else if (status.removed()) {
             issues.add(
                     "removed",
@@ -61,41 +61,42 @@ final class NodeHealth {
                 .count();
         int majority = voters.size() / 2 + 1;
         boolean several = away.contains(",");
-        String notReached = away + (several ? " are" : " is") + " not reached";
+        String notReached = away + (several ? " are" : " is") + " unreachable";
         if (status.leaderId() == null) {
             add(
                     "no-leader",
                     true,
-                    "There is no leader: sends and receives wait" + (away.isEmpty() ? "" : ", and " + notReached),
+                    "There is no leader: sends and receives are blocked"
+                            + (away.isEmpty() ? "" : ", and " + notReached),
                     up < majority
                             ? "Start " + (several ? "them" : "it") + " again: " + majority + " of the " + voters.size()
-                                    + " nodes must be up. Nothing is lost."
-                            : "An election takes about a second. If this stays, look at the network between the nodes,"
-                                    + " and at their disks.");
+                                    + " nodes must be up. No data is lost."
+                            : "An election takes about a second. If this persists, check the network "
+                                    + "between the nodes, and their disks.");
         } else if (!status.ready()) {
             add(
                     "not-ready",
                     true,
-                    status.id() + " does not serve: " + String.join("; ", status.notReady()),
-                    "Use another node meanwhile.");
+                    status.id() + " is not ready: " + String.join("; ", status.notReady()),
+                    "Use another node in the meantime.");
         }
         if (status.leaderId() != null && !away.isEmpty()) {
             add(
                     "member-away",
                     up <= majority,
-                    notReached + ": " + (up <= majority ? "one more failure stops the queue" : "a majority is left"),
+                    notReached + ": "
+                            + (up <= majority ? "one more failure stops the queue" : "a majority is still up"),
                     "Start " + (several ? "them" : "it")
-                            + " again with the same command line, or look at the network. Remove a node that will not come"
-                            + " back.");
+                            + " again with the same command line, or check the network. Remove a node that "
+                            + "will not come back.");
         }
         for (MemberStatus member : status.members()) {
             if (member.reachable() && member.lag() > MANY_ENTRIES) {
                 add(
                         "member-lags",
                         false,
-                        member.id() + " lacks " + String.format(Locale.ROOT, "%,d", member.lag())
-                                + " entries of the log",
-                        "It catches up by itself. If the number grows, its disk or its network is too slow.");
+                        member.id() + " is " + String.format(Locale.ROOT, "%,d", member.lag()) + " log entries behind",
+                        "It catches up automatically. If the lag grows, its disk or network is too slow.");
             }
         }
     }
@@ -107,28 +108,28 @@ final class NodeHealth {
             add(
                     "sends-refused",
                     true,
-                    "Sends are refused, receives go on: " + status.sendsRefused(),
-                    "Make room on these disks. Messages that are received make room, too.");
+                    "Sends are rejected, receives still work: " + status.sendsRefused(),
+                    "Free up space on these disks. Consuming messages also frees space.");
         } else if (free < 2 * limit) {
             add(
                     "disk-nearly-full",
                     false,
-                    "The disk of " + status.id() + " is nearly full: " + mebibytes(free) + " are free",
-                    "Make room: below " + mebibytes(limit) + ", sends may be refused.");
+                    "The disk of " + status.id() + " is nearly full: " + mebibytes(free) + " free",
+                    "Free up space: below " + mebibytes(limit) + ", sends may be rejected.");
         }
         if (figure(NodeFigure.FSYNC_RUNNING_MILLIS) > LONG_MILLIS
                 || figure(NodeFigure.STATUS_AGE_MILLIS) > LONG_MILLIS) {
             add(
                     "disk-hangs",
                     true,
-                    "The disk of " + status.id() + " does not answer",
-                    "Use another node, and look at this machine's disk.");
+                    "The disk of " + status.id() + " is not responding",
+                    "Use another node, and check this machine's disk.");
         } else if (figure(NodeFigure.FSYNC_P99_MILLIS) > SLOW_MILLIS) {
             add(
                     "disk-slow",
                     false,
-                    "The disk of " + status.id() + " is slow: one fsync in a hundred takes over half a second",
-                    "Look what else writes to it.");
+                    "The disk of " + status.id() + " is slow: p99 fsync latency is over 500 ms",
+                    "Check what else is writing to it.");
         }
     }
 
@@ -142,11 +143,11 @@ final class NodeHealth {
                             + (days < 0
                                     ? " has expired"
                                     : days < 2 ? " expires soon" : " expires in " + (long) days + " days"),
-                    "Put a new one in its place: it is read at once.");
+                    "Replace the certificate file: it is reloaded automatically.");
         }
     }
 
-    /** NaN, which is neither more nor less than any number, if the node does not know it. */
+    /** Returns the value, or NaN if the node does not report it, which makes every comparison false. */
     private double figure(NodeFigure figure) {
         return status.figures().getOrDefault(figure.key(), Double.NaN);
     }

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** All that people watch, in one answer: what is wrong, the members, and the figures of all queues. */
+/** Builds the web UI's overview in one response: health issues, members, and the stats of all queues. */
 public record Overview(RaftNode node, StatsHistory recent) {
     public Response answer(Uri uri, Principal principal) {
         uri.allowOnly(new TreeSet<>(List.of("queue", "recent")));
@@ -45,7 +45,7 @@ public record Overview(RaftNode node, StatsHistory recent) {
             nodes(json, status);
             issues.addAll(NodeHealth.of(status));
         }
-        // Without a leader nobody can take anything: that is no news of each queue.
+        // Without a leader nothing can be consumed, so do not report that for every queue.
         issues.addAll(QueueHealth.of(queues, status.leaderId() == null ? queue -> Duration.ZERO : recent::stillFor));
         json.append(",\"troubles\":").append(list(issues.stream().map(Overview::json)));
         json.append(",\"queues\":")
@@ -97,7 +97,9 @@ public record Overview(RaftNode node, StatsHistory recent) {
                 + list(issue.queues().stream().map(Json::quote)) + "}";
     }
 
-    /** @param may left out if it is the same as for all queues */
+    /**
+     * @param may the roles for this queue; omitted if they equal the roles for all queues
+     */
     private static String json(QueueStats queue, String may, String everywhere) {
         return "{\"name\":" + Json.quote(queue.name()) + ",\"ready\":" + queue.depth() + ",\"leased\":"
                 + queue.leased() + ",\"delayed\":" + queue.delayed() + ",\"dead\":" + queue.dead() + ",\"bytes\":"

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The figures of a node in the text format of Prometheus. */
+/** Renders the stats of a node in the Prometheus text format. */
 public final class PrometheusExporter {
     private final NodeStatus status;
     private final List<QueueStats> queues;
@@ -20,10 +20,10 @@ public final class PrometheusExporter {
     private final StringBuilder text = new StringBuilder(4096);
 
     /**
-     * The figures of a node.
+     * Creates an exporter for one scrape.
      *
-     * @param answers number of answers of this server by status
-     * @param unprepared see {@link AccessControl#unprepared}
+     * @param responses the number of responses of this server, by status
+     * @param insecureRequests see {@link AccessControl#insecureRequests}
      */
     public PrometheusExporter(
             NodeStatus status, List<QueueStats> queues, Map<Integer, Long> answers, Map<String, Long> unprepared) {
@@ -34,7 +34,7 @@ public final class PrometheusExporter {
     }
 
     public String text() {
-        head("raftqueue_node_info", "gauge", "Always 1: the labels say which node this is, and what it sees");
+        head("raftqueue_node_info", "gauge", "Always 1: the labels identify this node, its role and its leader");
         line(
                 "raftqueue_node_info{id=\"" + label(status.id()) + "\",cluster=\"" + label(status.clusterId())
                         + "\",role=\"" + status.role().title() + "\",leader=\"" + label(status.leaderId()) + "\"}",
@@ -46,8 +46,8 @@ public final class PrometheusExporter {
             head(
                     "raftqueue_http_unprepared_total",
                     "counter",
-                    "Requests without TLS (plain) or without a sufficient token (tokenless): once neither grows, both can"
-                            + " be required");
+                    "Requests without TLS (plain) or without a sufficient token (tokenless): once neither"
+                            + " grows, both can be enforced");
             unprepared.forEach((why, count) -> sample("raftqueue_http_unprepared_total", "why", why, count));
         }
         process();
@@ -59,7 +59,7 @@ public final class PrometheusExporter {
         head(
                 name,
                 "histogram",
-                "Seconds that each " + of + " took since this node was started: slow disks raise them"
+                "Duration of each " + of + " in seconds, since this node started: slow disks increase it"
                         + (of.equals("commit") ? ", and so does a slow network" : ""));
         durations
                 .atMost()
@@ -88,11 +88,11 @@ public final class PrometheusExporter {
         head(
                 "raftqueue_http_responses_total",
                 "counter",
-                "Answers of this HTTP server by their status: the bodies of those from 400 on say what was wrong");
+                "Responses of this HTTP server by status: for 400 and above, the response body gives the " + "cause");
         answers.forEach((code, count) -> sample("raftqueue_http_responses_total", "code", code.toString(), count));
     }
 
-    /** With the names that the client libraries of Prometheus use. */
+    /** Writes the process metrics, named as in the Prometheus client libraries. */
     private void process() {
         String version = PrometheusExporter.class.getPackage().getImplementationVersion();
         head(
@@ -102,14 +102,14 @@ public final class PrometheusExporter {
         sample("raftqueue_build_info", "version", version, 1);
         gauge(
                 "process_start_time_seconds",
-                "When this process started, in seconds since 1970: if it changes often, see the log of the node",
+                "Start time of the process in seconds since the epoch: if it changes often, check the " + "node's log",
                 ManagementFactory.getRuntimeMXBean().getStartTime() / 1000);
         Runtime jvm = Runtime.getRuntime();
         gauge(
                 "jvm_heap_used_bytes",
-                "Bytes of the heap in use, garbage included: if it stays near jvm_heap_max_bytes, raise that",
+                "Heap in use in bytes, including garbage: if it stays near jvm_heap_max_bytes, increase " + "the heap",
                 jvm.totalMemory() - jvm.freeMemory());
-        gauge("jvm_heap_max_bytes", "Bytes that the heap may take: set them with -Xmx", jvm.maxMemory());
+        gauge("jvm_heap_max_bytes", "Maximum heap size in bytes: set it with -Xmx", jvm.maxMemory());
     }
 
     private void sample(String name, String label, @Nullable String labelled, long value) {

@@ -9,9 +9,9 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/** What is wrong with queues, in words. However many queues have the same trouble, it takes one line. */
+/** Describes the health issues of queues. All queues with the same problem share one issue. */
 final class QueueHealth {
-    /** So many are named, those with the most messages first. */
+    /** The maximum number of queues named in an issue; those with the most messages come first. */
     private static final int NAMED = 3;
 
     private static final Duration LONG = Duration.ofMinutes(1);
@@ -19,9 +19,9 @@ final class QueueHealth {
     private QueueHealth() {}
 
     /**
-     * The gravest first.
+     * Returns the issues, most severe first.
      *
-     * @param stillFor how long a queue has given out no message
+     * @param idleTime returns how long a queue has not delivered a message
      */
     static List<HealthIssue> of(List<QueueStats> queues, Function<QueueStats, Duration> stillFor) {
         var found = new ArrayList<HealthIssue>();
@@ -30,8 +30,8 @@ final class QueueHealth {
             found.add(full.issue(
                     "queue-full",
                     true,
-                    full.names() + full.are() + " full: sends are refused",
-                    "Receive messages, or raise maxMessages or maxBytes."));
+                    full.names() + full.are() + " full: sends are rejected",
+                    "Consume messages, or raise maxMessages or maxBytes."));
         }
         var untouched = Concerned.of(
                 queues.stream()
@@ -42,8 +42,8 @@ final class QueueHealth {
             found.add(untouched.issue(
                     "nobody-takes",
                     false,
-                    "Nobody takes from " + untouched.names() + ": " + untouched.count("message") + " waiting",
-                    "Look whether the workers run."));
+                    "No consumers on " + untouched.names() + ": " + untouched.count("message") + " waiting",
+                    "Check that the workers are running."));
         }
         var dead =
                 Concerned.of(queues.stream().filter(queue -> queue.dead() > 0).toList(), QueueStats::dead);
@@ -52,7 +52,7 @@ final class QueueHealth {
                     "dead-letters",
                     false,
                     dead.count("dead letter") + " in " + dead.names(),
-                    "Look why they failed, then requeue or delete them."));
+                    "Check why they failed, then requeue or delete them."));
         }
         var paused = Concerned.of(
                 queues.stream().filter(queue -> queue.settings().paused()).toList(), QueueStats::depth);
@@ -61,12 +61,12 @@ final class QueueHealth {
                     "paused",
                     false,
                     paused.names() + paused.are() + " paused: " + paused.count("message") + " waiting",
-                    "Resume when the workers may go on."));
+                    "Resume when the workers can continue."));
         }
         return found;
     }
 
-    /** Whether sends are refused because of a limit. */
+    /** Whether a limit causes sends to be rejected. */
     static boolean isFull(QueueStats queue) {
         long most = queue.settings().maxMessages();
         long mostBytes = queue.settings().maxBytes();
@@ -83,9 +83,9 @@ final class QueueHealth {
     }
 
     /**
-     * The queues that have the same trouble.
+     * The queues affected by one problem.
      *
-     * @param messages how many messages are concerned
+     * @param messages the number of affected messages
      */
     private record Concerned(List<String> first, int more, long messages) {
         static Concerned of(List<QueueStats> queues, ToLongFunction<QueueStats> messages) {

@@ -4,7 +4,7 @@ import io.raftqueue.QueueStats;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How one queue went in the last quarter of an hour, in 3 KB. */
+/** A ring buffer with the last 15 minutes of one queue's stats, in 3 KB. */
 final class QueueHistory {
     static final int SECONDS_BETWEEN = 10;
     private static final int LOOKS = 15 * 60 / SECONDS_BETWEEN;
@@ -21,7 +21,7 @@ final class QueueHistory {
         seen[place + 3] = queue.depth();
     }
 
-    /** The oldest first. */
+    /** Returns the samples, oldest first. */
     List<StatsHistory.Sample> samples() {
         var samples = new ArrayList<StatsHistory.Sample>();
         for (int look = Math.max(0, looks - LOOKS); look < looks; look++) {

@@ -13,28 +13,29 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * What this node counted in the last quarter of an hour, so that who opens the page when something is stuck sees how it
- * began. Thread-safe.
+ * Keeps the last 15 minutes of this node's stats, so that an operator who opens the web UI during an incident can see
+ * how it started. Thread-safe.
  */
 public final class StatsHistory {
     public static final int SECONDS_BETWEEN = 5;
     private static final int MOST_SAMPLES = 15 * 60 / SECONDS_BETWEEN;
 
     /**
-     * The counters of all queues together at one moment.
+     * The counters summed over all queues at one point in time.
      *
-     * @param at milliseconds since 1970
-     * @param done messages that left by an acknowledgement, or were taken
-     * @param commits how many batches of this node's commands were committed, and how long these took together
+     * @param at milliseconds since the epoch
+     * @param done the number of messages acked or taken
+     * @param commits the number of committed batches of this node's commands; {@code commitSeconds} is their total
+     *     latency
      */
     record Sample(long at, long sent, long done, long waiting, long commits, double commitSeconds) {
-        /** Without what is about the whole node. */
+        /** Returns a copy without the node-wide values. */
         Sample withoutCommits() {
             return new Sample(at, sent, done, waiting, 0, 0);
         }
     }
 
-    /** Since when a queue has given out no message. */
+    /** The time since which a queue has not delivered a message. */
     private record Still(long givenOut, long sinceNanos) {}
 
     private final RaftNode node;
@@ -57,7 +58,7 @@ public final class StatsHistory {
         this.nanoTime = nanoTime;
     }
 
-    /** Call it every {@link #SECONDS_BETWEEN} seconds. */
+    /** Records a sample. Call every {@link #INTERVAL_SECONDS} seconds. */
     public void look() {
         List<QueueStats> queues = node.queues();
         Sample now = sample(queues);
@@ -87,7 +88,7 @@ public final class StatsHistory {
         }
     }
 
-    /** The counters of these queues now. */
+    /** Returns the current counters of these queues. */
     Sample sample(List<QueueStats> queues) {
         long sent = 0;
         long done = 0;
@@ -111,18 +112,18 @@ public final class StatsHistory {
         return queue.acked() + queue.taken() + queue.redelivered() + queue.setAside() + queue.leased();
     }
 
-    /** The oldest first. */
+    /** Returns the samples, oldest first. */
     synchronized List<Sample> samples() {
         return List.copyOf(samples);
     }
 
-    /** The same for one queue. */
+    /** Returns the samples of one queue, oldest first. */
     synchronized List<Sample> samples(String queue) {
         QueueHistory course = courses.get(queue);
         return course == null ? List.of() : course.samples();
     }
 
-    /** How long the queue has given out no message, as far as this server knows. */
+    /** Returns how long the queue has not delivered a message, as observed by this server. */
     synchronized Duration stillFor(QueueStats queue) {
         Still known = still.get(queue.name());
         return known == null || known.givenOut != givenOut(queue)

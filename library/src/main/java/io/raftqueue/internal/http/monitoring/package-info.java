@@ -1,6 +1,6 @@
 /**
- * What operators watch: the Prometheus metrics, and the overview of the web UI with its health issues and recent
- * history. Reads the status of a node and never changes it.
+ * Monitoring: the Prometheus metrics, and the web UI's overview with its health issues and recent history. Reads the
+ * status of a node and never changes it.
  */
 @NullMarked
 package io.raftqueue.internal.http.monitoring;

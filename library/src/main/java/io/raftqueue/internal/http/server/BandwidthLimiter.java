@@ -3,11 +3,11 @@ package io.raftqueue.internal.http.server;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A limit in bytes a second that many connections share. It allows bursts. */
+/** A bandwidth limit in bytes per second, shared by many connections. Allows bursts. */
 final class BandwidthLimiter {
     private final long bytesPerSecond;
     private final long allowanceNanos;
-    // When all counted bytes would have been moved at this pace.
+    // The time at which all recorded bytes would have been transferred at the configured rate.
     private final AtomicLong doneAt = new AtomicLong(System.nanoTime());
 
     BandwidthLimiter(long bytesPerSecond, long burstBytes) {
@@ -15,7 +15,7 @@ final class BandwidthLimiter {
         this.allowanceNanos = TimeUnit.SECONDS.toNanos(burstBytes) / bytesPerSecond;
     }
 
-    /** Counts bytes that were moved. Returns whether more may be moved at once. */
+    /** Records transferred bytes, and returns whether more may be transferred immediately. */
     boolean allows(long bytes) {
         long now = System.nanoTime();
         long cost = TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond;

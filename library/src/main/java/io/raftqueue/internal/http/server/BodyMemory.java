@@ -4,12 +4,12 @@ import io.raftqueue.internal.heap.HeapShare;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the memory of all request bodies together. Small bodies are always allowed, so large ones cannot block them;
- * the number of connections bounds them. A single large body is always allowed too, even if it is over the limit or the
- * heap is full: otherwise nobody could receive what fills it.
+ * Bounds the total memory of all request bodies. Small bodies are always admitted, so large ones cannot starve them;
+ * the connection limit bounds them. A single large body is also always admitted, even if it exceeds the limit or the
+ * heap is full: otherwise the messages that fill the heap could never be received.
  */
 final class BodyMemory {
-    /** Largest size of a small body, in bytes. */
+    /** The maximum size of a small body, in bytes. */
     static final int SMALL = 64 << 10;
 
     private final long limit;
@@ -21,7 +21,10 @@ final class BodyMemory {
         this.heap = heap;
     }
 
-    /** Whether a body may grow from {@code before} to {@code after} bytes. It may always shrink. */
+    /**
+     * Reserves memory for a body to grow from {@code before} to {@code after} bytes; returns false if there is none.
+     * Shrinking always succeeds.
+     */
     boolean reserve(int before, int after) {
         long more = counted(after) - counted(before);
         if (more == 0) {

@@ -30,26 +30,26 @@ import org.slf4j.LoggerFactory;
 import org.xnio.IoUtils;
 
 /**
- * One HTTP request, from its head to the end of its answer. Only the I/O thread uses the connection, so there are no
- * locks. {@link InFlightRequests} checks the deadlines regularly.
+ * One HTTP request, from its headers to the end of its response. Only the I/O thread uses the connection, so there are
+ * no locks. {@link InFlightRequests} checks the deadlines periodically.
  */
 public final class Call implements AuthContext {
     private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
 
-    // The library keeps its own deadlines. After this time, the adapter answers in its place.
+    // The library enforces its own deadlines. If it is this late, the adapter responds instead.
     private static final Duration GRACE = Duration.ofSeconds(5);
     private static final long WATCH_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LATER_MILLIS = 200;
     private static final long NONE = Long.MAX_VALUE;
 
-    /** A client has this time to read a large answer, even while others need the memory. */
+    /** A client always gets this long to read a large response, even while others need the memory. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final byte[] NOTHING = {};
     private static final HttpString CONTENT_TYPE_OPTIONS = new HttpString("X-Content-Type-Options");
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1,300}");
 
-    /** Answers a request whose body has arrived. */
+    /** Handles a request whose body has arrived. */
     public interface Handler {
         CompletableFuture<Response> handle(Call call);
     }
@@ -63,10 +63,10 @@ public final class Call implements AuthContext {
     private volatile long deadline = NONE;
     private volatile boolean watchConsidered;
 
-    /** After this time, the answer may be dropped to free memory for others. */
+    /** After this time, the response may be dropped to free memory for others. */
     private volatile long droppableFrom = NONE;
 
-    // The fields from here on belong to the I/O thread.
+    // The remaining fields are confined to the I/O thread.
     private byte[] body = NOTHING;
     private @Nullable RequestBody reader;
     private @Nullable CompletableFuture<Response> pending;
@@ -76,19 +76,19 @@ public final class Call implements AuthContext {
     private @Nullable Runnable whenClosing;
     private boolean watchedAtOnce;
     private boolean answered;
-    /** Whether more of the answer has to be made while it is sent. */
+    /** Whether the rest of the response is still being produced while it is sent. */
     private boolean streams;
-    /** Runs if the network does not take the whole answer; null before the answer is sent, and afterwards. */
+    /** Runs if the response cannot be written completely; non-null only while the response is being sent. */
     private @Nullable Runnable undelivered;
 
-    /** Who asks. Set before the handler runs, and again when the access file changes. */
+    /** The caller. Set before the handler runs, and again when the access file changes. */
     private volatile Principal principal = Principal.ANYBODY;
 
     private volatile Permission permission = Permission.PUBLIC;
 
     private @Nullable Consumer<Problem.Refusal> whenRefused;
 
-    /** Whether {@link InFlightRequests} counts this request as one that waits for a message. */
+    /** Whether {@link InFlightRequests} counts this request as a long poll. */
     private boolean waits;
 
     Call(HttpServerExchange exchange, Uri uri, InFlightRequests inFlight, ErrorFormat errorFormat) {
@@ -128,7 +128,7 @@ public final class Call implements AuthContext {
         return body;
     }
 
-    /** The body, which the call forgets: for one that may be large, and is not needed once it was read. */
+    /** Returns the body and drops the reference to it. For large bodies that are not needed after parsing. */
     public byte[] takeBody() {
         byte[] taken = body;
         body = NOTHING;
@@ -141,7 +141,7 @@ public final class Call implements AuthContext {
         return first == null ? null : decoded(first);
     }
 
-    /** All values of a header that may be given several times. */
+    /** Returns all values of a repeatable header. */
     public List<String> headers(String name) {
         HeaderValues values = exchange.getRequestHeaders().get(name);
         return values == null ? List.of() : values.stream().map(Call::decoded).toList();
@@ -153,11 +153,11 @@ public final class Call implements AuthContext {
         return Json.isUtf8(bytes) ? new String(bytes, StandardCharsets.UTF_8) : value;
     }
 
-    /** {@code host:port} at which the client reached this server. */
+    /** Returns the {@code host:port} at which the client reached this server. */
     String reachedAt() {
         String name = header("Host");
         if (isSecure() && name != null && HOST.matcher(name).matches()) {
-            return name; // the certificate has this name, but perhaps not the address
+            return name; // the certificate covers this name, but not necessarily the address
         }
         var local = exchange.getDestinationAddress();
         String host = local.getAddress().getHostAddress();
@@ -174,58 +174,58 @@ public final class Call implements AuthContext {
         return HttpsPort.isSecure(exchange);
     }
 
-    /** Sets the deadline of the answer. A little after it, the client gets an error from here. */
+    /** Sets the response timeout. If it is exceeded by the grace period, this class responds with an error. */
     public void within(Duration duration) {
         deadline = System.nanoTime() + duration.plus(GRACE).toNanos();
     }
 
     /**
-     * Sets what runs, on the I/O thread, if the client hangs up before there is an answer.
+     * Sets the action to run on the I/O thread if the client disconnects before the response.
      *
-     * @param atOnce whether to watch the client from the start, because the answer may take long; otherwise the watch
-     *     begins a little later, if there is still no answer
+     * @param immediately whether to watch the connection from the start, because the response may take long; otherwise
+     *     watching starts after a short delay, if there is still no response
      */
     public void whenHungUp(boolean atOnce, Runnable action) {
         watchedAtOnce = atOnce;
         whenHungUp = action;
     }
 
-    /** Sets what runs, on the I/O thread, when the client was told that the outcome is unknown. */
+    /** Sets the action to run on the I/O thread after the client has been told that the outcome is unknown. */
     public void whenGivenUp(Runnable action) {
         whenGivenUp = action;
     }
 
     /**
-     * Sets what runs, on the I/O thread, when the server closes. It should end the request's wait; the answer is still
-     * sent.
+     * Sets the action to run on the I/O thread when the server shuts down. It should end the request's wait; the
+     * response is still sent.
      */
     public void whenClosing(Runnable action) {
         whenClosing = action;
     }
 
     /**
-     * Sets what runs, on the I/O thread, when the client may not do this any more. It should end the request's wait, and
-     * answer with the refusal.
+     * Sets the action to run on the I/O thread when the client's permission is revoked. It should end the request's
+     * wait and respond with the rejection.
      */
     public void whenRefused(Consumer<Problem.Refusal> action) {
         whenRefused = action;
     }
 
-    /** This request may wait long for a message. Throws if too many do, so that others still get through. */
+    /** Marks this request as a long poll. Throws if there are too many, so that other requests still get through. */
     public void waits() {
         if (!inFlight.enterWaiting()) {
             throw Problem.OVERLOADED.refuse(
-                    "too many requests wait for a message on this node: try again later, or at another node");
+                    "too many requests are waiting for a message on this node: retry later, or use " + "another node");
         }
         waits = true;
     }
 
-    /** Counts the memory of the answer. Handlers report messages here as soon as they have them. */
+    /** Returns the memory account of the response. Handlers charge messages to it as soon as they have them. */
     public ResponseMemory responseMemory() {
         return responseMemory;
     }
 
-    /** Reads the body, if there is one, then calls the handler. Call it on the I/O thread. */
+    /** Reads the body, if any, then calls the handler. Must be called on the I/O thread. */
     void run(int bodyLimit, Handler handler) {
         if (exchange.isRequestComplete()) {
             work(handler);
@@ -272,10 +272,10 @@ public final class Call implements AuthContext {
         }
         pending = future;
         if (reader != null && body.length == 0) {
-            reader.release(); // the handler took it, and has read it
+            reader.release(); // the handler has taken and parsed it
         }
         if (inFlight.closing()) {
-            stopWaiting(); // the body came after closing() was called
+            stopWaiting(); // the body arrived after shutdown started
         }
         if (whenHungUp != null) {
             watch = new DisconnectWatcher((HttpServerConnection) exchange.getConnection(), this::hungUp);
@@ -292,7 +292,7 @@ public final class Call implements AuthContext {
             try {
                 exchange.getIoThread().execute(() -> answer(made));
             } catch (RejectedExecutionException e) {
-                LOG.debug("the server is closed, an answer is dropped", e);
+                LOG.debug("dropping a response because the server is closed", e);
                 made.undelivered().run();
             }
         });
@@ -323,7 +323,7 @@ public final class Call implements AuthContext {
         return error == null ? made : errorFormat.format(error, made);
     }
 
-    /** Returns a refusal if there is no memory for the answer until it is read, and the request can be repeated. */
+    /** Replaces the response with a rejection if there is no memory to buffer it and the request is safe to retry. */
     private Response withinMemory(Response made) {
         try {
             responseMemory.complete(made.length());
@@ -337,7 +337,7 @@ public final class Call implements AuthContext {
         }
     }
 
-    /** Sends the answer, unless there was one already. Call it on the I/O thread. */
+    /** Sends the response, unless one was already sent. Must be called on the I/O thread. */
     void answer(Response made) {
         if (answered) {
             made.undelivered().run();
@@ -393,7 +393,7 @@ public final class Call implements AuthContext {
         new ResponseWriter(answer.body(), doubtful, () -> sent(lingering), this::drop).start(exchange);
     }
 
-    /** Sends an answer of unknown length. Each piece has the time that other answers have as a whole. */
+    /** Streams a response of unknown length. The response timeout applies to each chunk. */
     private void stream(List<byte[]> piece, Response.Rest rest, boolean lingering) {
         deadline = System.nanoTime() + inFlight.limits.answerDeadline().toNanos();
         Runnable next = () -> {
@@ -401,11 +401,11 @@ public final class Call implements AuthContext {
             var unused = rest.next()
                     .whenComplete((bytes, failure) -> onIoThread(() -> {
                         if (failure != null) {
-                            LOG.warn("an answer was cut off: {}", failure.toString());
+                            LOG.warn("a response was truncated: {}", failure.toString());
                             drop();
                         } else if (bytes.length == 0) {
                             sent(lingering);
-                        } else if (undelivered != null) { // else it was dropped meanwhile
+                        } else if (undelivered != null) { // otherwise the request was dropped in the meantime
                             stream(List.of(bytes), rest, lingering);
                         }
                     }));
@@ -423,7 +423,7 @@ public final class Call implements AuthContext {
         }
     }
 
-    /** Ends a request whose client is gone, or does not read its answer. */
+    /** Aborts a request whose client has disconnected or is not reading the response. */
     private void drop() {
         answered = true;
         Runnable missed = undelivered;
@@ -435,14 +435,14 @@ public final class Call implements AuthContext {
         exchange.endExchange();
     }
 
-    /** A regular check, from any thread. */
+    /** Checks the deadline and the connection. Called periodically, on any thread. */
     void check(long now) {
         if (isOver(now)) {
             onIoThread(this::overdue);
         } else if (!exchange.getConnection().isOpen()) {
             onIoThread(this::closed);
         } else if (!watchConsidered && now - begun > WATCH_AFTER_NANOS) {
-            // Later than most answers, which need no watch.
+            // Most responses are sent by now and never need a watcher.
             watchConsidered = true;
             onIoThread(() -> {
                 if (watch != null && !answered) {
@@ -452,14 +452,14 @@ public final class Call implements AuthContext {
         }
     }
 
-    /** {@link ConnectionLimiter} closed the connection to make room for another. There is no event for this. */
+    /** Called when {@link ConnectionLimiter} has evicted the connection, which raises no event. */
     private void closed() {
         if (answered || pending == null) {
             drop();
         }
     }
 
-    /** Other answers need memory: ends this one if its client is slow. */
+    /** Expires this response if its client is slow, because other responses need the memory. */
     void dropIfSlow(long now) {
         if (droppableFrom != NONE && now - droppableFrom > 0) {
             deadline = now;
@@ -479,7 +479,7 @@ public final class Call implements AuthContext {
         });
     }
 
-    /** The server closes: ends a wait for a message. The request is then answered as usual. */
+    /** Ends a long poll because the server is shutting down. The response is then sent as usual. */
     void closing() {
         onIoThread(this::stopWaiting);
     }
@@ -488,20 +488,20 @@ public final class Call implements AuthContext {
         if (whenClosing != null && !answered) {
             whenClosing.run();
         } else if (streams) {
-            drop(); // it could take hours, and another node can make it too
+            drop(); // the stream could take hours, and another node can serve it too
         }
     }
 
-    /** The server closes now: answers requests whose outcome is not known. */
+    /** Called at the end of graceful shutdown: responds that the outcome is unknown. */
     void abandoned() {
         onIoThread(() -> {
             if (!answered && pending != null) {
-                giveUp("this node is shutting down, and the request is not finished");
+                giveUp("this node is shutting down, and the request has not finished");
             }
         });
     }
 
-    /** The server is closed: drops answers that clients have not read. */
+    /** Called after shutdown: drops a response that the client has not read. */
     void cutOff() {
         onIoThread(() -> {
             if (undelivered != null) {
@@ -517,7 +517,7 @@ public final class Call implements AuthContext {
         if (making == null || making.isDone()) {
             responseMemory.release();
         } else {
-            // The deadline passed, but the handler still works on the answer.
+            // The deadline has passed, but the handler is still building the response.
             var unused = making.whenComplete((answer, failure) -> responseMemory.release());
         }
         if (waits) {
@@ -526,7 +526,7 @@ public final class Call implements AuthContext {
         }
     }
 
-    /** Answers first, then cancels: a cancelled handler would answer too, with less information. */
+    /** Responds first, then cancels: a cancelled handler would also respond, with less information. */
     private void giveUp(String why) {
         Runnable cancel = whenGivenUp;
         answer(Problem.OUTCOME_UNKNOWN.answer(why));
@@ -542,20 +542,22 @@ public final class Call implements AuthContext {
 
     private void overdue() {
         if (!isOver(System.nanoTime())) {
-            return; // the deadline was moved in the meantime
+            return; // the deadline was extended in the meantime
         }
         if (answered) {
-            // The client does not read the answer, or does not stop sending its body.
+            // The client is not reading the response, or keeps sending its body.
             drop();
         } else if (pending == null) {
             answer(Problem.TOO_SLOW.answer("the body did not arrive within "
                     + inFlight.limits.bodyDeadline().toSeconds() + " s"));
         } else {
-            giveUp("no answer came within the deadline");
+            giveUp("the request timed out");
         }
     }
 
-    /** Runs the action on the I/O thread a moment later, also after the answer, unless the server closes before. */
+    /**
+     * Runs the action on the I/O thread after a short delay, even after the response, unless the server closes first.
+     */
     public void later(Runnable action) {
         exchange.getIoThread().executeAfter(action, LATER_MILLIS, TimeUnit.MILLISECONDS);
     }

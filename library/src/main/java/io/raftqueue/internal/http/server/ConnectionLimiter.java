@@ -12,13 +12,13 @@ import org.xnio.IoUtils;
 import org.xnio.StreamConnection;
 
 /**
- * The open connections of one server. Their number is bounded, so that the node has file descriptors left for its log
- * and its peers. At the limit, a new connection replaces the one that was idle for longest.
+ * Bounds the open connections of one server, so that the node keeps file descriptors for its log and its peers. At the
+ * limit, a new connection evicts the one that has been idle longest.
  */
 final class ConnectionLimiter {
     private static final int MOST = 16_384;
 
-    /** File descriptors that are kept for everything else, if the process may have many. */
+    /** File descriptors reserved for other uses, if the process limit is high enough. */
     private static final int OTHERS = 4_096;
 
     private static final long BUSY = Long.MAX_VALUE;
@@ -26,8 +26,8 @@ final class ConnectionLimiter {
     private final int most;
 
     /**
-     * Since when the server waits for the client of each connection, by {@link System#nanoTime()}: for a request, for
-     * the rest of one, or for the client to read its answer. BUSY while the client waits for this node.
+     * For each connection, the {@link System#nanoTime()} since which the server has been waiting for the client: to
+     * send a request or the rest of one, or to read the response. BUSY while the client is waiting for this node.
      */
     private final Map<StreamConnection, Long> idleSince = new ConcurrentHashMap<>();
 
@@ -35,7 +35,7 @@ final class ConnectionLimiter {
         this.most = most;
     }
 
-    /** The default limit, from the number of file descriptors that this process may have. */
+    /** Returns the default limit, derived from the file descriptor limit of the process. */
     static int usualLimit() {
         MBeanServer server = ManagementFactory.getPlatformMBeanServer();
         try {
@@ -50,7 +50,7 @@ final class ConnectionLimiter {
         }
     }
 
-    /** Adds a connection. Returns false if all others are busy: then the caller must close it. */
+    /** Adds a connection. Returns false if all others are busy, in which case the caller must close it. */
     boolean admit(StreamConnection connection) {
         if (idleSince.size() >= most) {
             forgetClosed();
@@ -62,7 +62,7 @@ final class ConnectionLimiter {
         return true;
     }
 
-    /** The connection goes on as another one, which encrypts it. */
+    /** Replaces a plain connection with its TLS wrapper. */
     void replace(StreamConnection plain, StreamConnection secure) {
         idleSince.remove(plain);
         idleSince.put(secure, System.nanoTime());
@@ -94,7 +94,7 @@ final class ConnectionLimiter {
             return false;
         }
         if (!idleSince.remove(idlest, since)) {
-            return closeIdlest(); // a request came in the meantime
+            return closeIdlest(); // a request arrived in the meantime
         }
         IoUtils.safeClose(idlest);
         return true;

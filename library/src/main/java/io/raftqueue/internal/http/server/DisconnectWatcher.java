@@ -9,9 +9,9 @@ import org.xnio.conduits.StreamSourceConduit;
 import org.xnio.ssl.SslConnection;
 
 /**
- * Notices when a client hangs up before its answer. Undertow does not read then, so this class does. What the client
- * sent behind its request, such as the next one, stays in the connection's buffer for Undertow. The watch sees no
- * further than that buffer. Belongs to the connection's I/O thread.
+ * Detects that a client disconnects before its response. Undertow does not read during that time, so this class does.
+ * Pipelined data, such as the next request, stays in the connection's buffer for Undertow; a disconnect cannot be
+ * detected once that buffer is full. Confined to the connection's I/O thread.
  */
 final class DisconnectWatcher {
     private static final int TLS_RECORDS = 3;
@@ -20,13 +20,16 @@ final class DisconnectWatcher {
     private final StreamSourceConduit conduit;
     private final Runnable hungUp;
 
-    /** How many reads it may take to see the end: over TLS, one for each record, and Java sends another before the last. */
+    /**
+     * The number of reads needed to see end of stream: over TLS, one per record, and Java sends an extra record before
+     * the last.
+     */
     private final int records;
 
     private boolean watching;
     private boolean closed;
 
-    /** Whether the client sent so much behind its request that its end cannot be seen. */
+    /** Whether pipelined data has filled the buffer, so that end of stream cannot be detected. */
     private boolean blind;
 
     DisconnectWatcher(HttpServerConnection connection, Runnable hungUp) {
@@ -57,7 +60,7 @@ final class DisconnectWatcher {
         return connection.getChannel().getSourceChannel();
     }
 
-    /** Whether the client closed its side. It may be gone, or may still read its answer. */
+    /** Whether the client has closed its side. It may be gone, or may still be reading the response. */
     boolean hasClosed() {
         start();
         for (int looks = 0; looks < records && !closed && !blind; looks++) {
@@ -67,7 +70,7 @@ final class DisconnectWatcher {
         return closed;
     }
 
-    /** Whether the client may be gone, but this watch could not see it. */
+    /** Whether the client may have disconnected undetected. */
     boolean isBlind() {
         return blind;
     }

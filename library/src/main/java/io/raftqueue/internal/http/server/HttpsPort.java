@@ -27,8 +27,8 @@ import org.xnio.conduits.PushBackStreamSourceConduit;
 import org.xnio.ssl.SslConnection;
 
 /**
- * Speaks TLS on the port of a server. Who comes without it is heard, too, so that he can be told: the first byte of a
- * connection says which it is.
+ * Serves TLS on a server's port. Plain HTTP connections are accepted too, so that they can be sent a helpful error; the
+ * first byte distinguishes the two.
  */
 final class HttpsPort {
     private static final Logger LOG = LoggerFactory.getLogger(ServerLog.NAME);
@@ -36,10 +36,10 @@ final class HttpsPort {
     /** Every TLS connection begins with this byte, and no HTTP request does. */
     private static final byte HANDSHAKE = 0x16;
 
-    /** At a time. */
+    /** The maximum number of concurrent handshakes. */
     private static final int HANDSHAKES = 2;
 
-    /** A record of TLS must fit. */
+    /** Must hold one TLS record. */
     private static final int BUFFER_BYTES = 17 << 10;
 
     private static final OptionMap VERSIONS =
@@ -50,7 +50,7 @@ final class HttpsPort {
     private final ConnectionLimiter connections;
     private final ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
 
-    /** The long sums of handshakes, which would hold up all other clients on an I/O thread. */
+    /** Runs the CPU-intensive handshake tasks, which on an I/O thread would delay all other clients. */
     private final ThreadPoolExecutor handshakes =
             new ThreadPoolExecutor(HANDSHAKES, HANDSHAKES, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                 Thread thread = new Thread(task, "raftqueue-http-handshake");
@@ -81,7 +81,7 @@ final class HttpsPort {
         return ((HttpServerConnection) exchange.getConnection()).getChannel() instanceof SslConnection;
     }
 
-    /** Waits for the first byte, no longer than for a request. Call it on the connection's I/O thread. */
+    /** Waits for the first byte, up to the idle timeout. Must be called on the connection's I/O thread. */
     void accept(StreamConnection connection) {
         XnioExecutor.Key late = connection
                 .getIoThread()
@@ -108,7 +108,7 @@ final class HttpsPort {
                 return;
             }
         } catch (IOException e) {
-            LOG.debug("a connection broke before its first byte", e);
+            LOG.debug("a connection failed before its first byte", e);
             late.remove();
             first.close();
             IoUtils.safeClose(connection);
@@ -130,7 +130,7 @@ final class HttpsPort {
         listener.handleEvent(secure);
     }
 
-    /** With the certificate as it is now. */
+    /** Returns the SSL provider, updated to the current certificate. */
     private UndertowXnioSsl current() {
         if (ssl.getSslContext() != tls.https()) {
             ssl.updateSSLContext(tls.https());

@@ -12,18 +12,18 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.xnio.XnioExecutor;
 import org.xnio.XnioIoThread;
 
-/** The requests in flight. Bounds their number, checks their deadlines, and waits for them when the server closes. */
+/** Tracks the requests in flight: bounds their number, checks their deadlines, and drains them on shutdown. */
 public final class InFlightRequests {
     private static final int ROUND_MILLIS = 100;
 
-    /** Part of the time to close in which requests without an answer are told so. */
+    /** The final part of the shutdown timeout, reserved for responding to unfinished requests. */
     private static final int LAST_ANSWERS_MILLIS = 500;
 
     final Limits limits;
     private final HeapShare heap = HeapBudget.ofThisProcess().share();
     final BodyMemory memory;
 
-    /** Bounds the memory of answers that clients have not read yet. */
+    /** Bounds the memory of responses that clients have not read yet. */
     final BodyMemory untaken;
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
@@ -42,7 +42,7 @@ public final class InFlightRequests {
         this.untaken = new BodyMemory(limits.bodyMemory(), heap);
     }
 
-    /** Starts the regular checks. They run on an I/O thread, so they need no thread of their own. */
+    /** Starts the periodic checks. They run on an I/O thread, so they need no thread of their own. */
     XnioExecutor.Key begin(XnioIoThread thread) {
         return thread.executeAtInterval(this::round, ROUND_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -55,9 +55,9 @@ public final class InFlightRequests {
     }
 
     /**
-     * Adds a request; false when there are too many.
+     * Adds a request; returns false if there are too many.
      *
-     * @param always true for requests that must be answered under any load
+     * @param always true for requests that must be served under any load
      */
     boolean enter(Call call, boolean always) {
         if (count.incrementAndGet() > limits.requests() && !always) {
@@ -68,7 +68,7 @@ public final class InFlightRequests {
         return true;
     }
 
-    /** Counts a request that waits for a message; false when three quarters of all that are possible do. */
+    /** Counts a long poll; returns false if long polls already use three quarters of the request limit. */
     boolean enterWaiting() {
         if (waiting.incrementAndGet() > Math.min(limits.requests(), limits.connections()) * 3L / 4) {
             waiting.decrementAndGet();
@@ -97,7 +97,7 @@ public final class InFlightRequests {
         answers.incrementAndGet(status);
     }
 
-    /** Number of answers by status, for each status that was sent. */
+    /** Returns the number of responses for each status that has been sent. */
     public SortedMap<Integer, Long> answers() {
         var counted = new TreeMap<Integer, Long>();
         for (int status = 0; status < answers.length(); status++) {
@@ -112,15 +112,15 @@ public final class InFlightRequests {
         return closing;
     }
 
-    /** An answer found no memory: drops answers that their clients read too slowly. */
+    /** Drops responses that clients are reading too slowly. Called when a response cannot get memory. */
     void wantRoom() {
         long now = System.nanoTime();
         calls.forEach(call -> call.dropIfSlow(now));
     }
 
     /**
-     * Waits for the requests in flight, up to {@code millis}, and closes each connection after its answer. Waits for a
-     * message end at once. Requests without an answer shortly before the end get one that says so.
+     * Waits up to {@code millis} for the requests in flight, and closes each connection after its response. Long polls
+     * return immediately. Requests still unfinished shortly before the timeout get an outcome-unknown response.
      */
     synchronized void close(long millis) throws InterruptedException {
         closing = true;

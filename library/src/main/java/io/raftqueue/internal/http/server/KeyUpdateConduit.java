@@ -7,8 +7,8 @@ import org.xnio.conduits.AbstractStreamSourceConduit;
 import org.xnio.conduits.StreamSourceConduit;
 
 /**
- * What comes over a connection with TLS. After 128 GiB, Java agrees with the client on new keys. Undertow then says of a read
- * that nothing came, though there are bytes in the buffer. Without this, the request would never be whole.
+ * Works around a short read on TLS connections. After 128 GiB, Java negotiates new keys with the client. Undertow then
+ * reports a read of zero bytes although it has put bytes in the buffer, so the request would never complete.
  */
 final class KeyUpdateConduit extends AbstractStreamSourceConduit<StreamSourceConduit> {
     KeyUpdateConduit(StreamSourceConduit secure) {

@@ -6,12 +6,12 @@ import java.time.Duration;
 /**
  * The limits of one server.
  *
- * @param bodyBytes size of the largest body
- * @param bodyMemory bytes of all bodies in flight together, small ones left out
- * @param requests largest number of requests in flight
- * @param connections largest number of open connections
- * @param bodyDeadline time for a whole body to arrive
- * @param answerDeadline time for a client to read a whole answer
+ * @param bodyBytes the maximum size of one body
+ * @param bodyMemory the maximum total bytes of bodies in flight, excluding small ones
+ * @param requests the maximum number of requests in flight
+ * @param connections the maximum number of open connections
+ * @param bodyTimeout the time allowed for a complete body to arrive
+ * @param responseTimeout the time allowed for a client to read a complete response
  */
 public record Limits(
         int bodyBytes, long bodyMemory, int requests, int connections, Duration bodyDeadline, Duration answerDeadline) {

@@ -9,9 +9,9 @@ import org.xnio.IoUtils;
 import org.xnio.conduits.StreamSourceConduit;
 
 /**
- * Closes a connection whose request was answered before its body was read. Closing it at once would reset it, and a
- * client that still sends might not see the answer. So this first reads and drops the rest of the body for a while, at
- * a pace that all such connections share.
+ * Closes a connection whose response was sent before the request body was read. Closing immediately would reset the
+ * connection, and a client that is still sending might miss the response. This class therefore discards the rest of the
+ * body for a limited time first, under a bandwidth limit shared by all such connections.
  */
 final class LingeringClose {
     private static final long MOST_BYTES = 64 << 20;
@@ -22,7 +22,7 @@ final class LingeringClose {
     private static final int SOON_MILLIS = 10;
     private static final int LATER_MILLIS = 200;
 
-    /** The shared pace of all such connections of one server. */
+    /** Creates the bandwidth limiter that all lingering connections of one server share. */
     static BandwidthLimiter pace() {
         return new BandwidthLimiter(BYTES_PER_SECOND, BURST_BYTES);
     }
@@ -41,7 +41,7 @@ final class LingeringClose {
         this.pace = pace;
     }
 
-    /** Call it on the I/O thread, when the answer is written. */
+    /** Must be called on the I/O thread, after the response is written. */
     void start() {
         try {
             conduit.suspendReads();
@@ -57,7 +57,7 @@ final class LingeringClose {
     private void discard() {
         boolean allowed = true;
         try (PooledByteBuffer pooled = connection.getByteBufferPool().allocate()) {
-            // With TLS, a read also brings nothing when the next record is not whole yet.
+            // With TLS, a read also returns nothing while the next record is incomplete.
             for (int reads = 0, empty = 0; reads < READS_IN_A_ROW && empty < 2 && allowed; reads++) {
                 pooled.getBuffer().clear();
                 int read = conduit.read(pooled.getBuffer());

@@ -20,26 +20,26 @@ import org.xnio.channels.StreamSourceChannel;
 import org.xnio.conduits.StreamSourceConduit;
 
 /**
- * Reads one body without blocking, chunked or not. Its memory grows with the bytes that arrived, not with the announced
- * length. Belongs to the connection's I/O thread.
+ * Reads one request body, chunked or not, without blocking. Memory grows with the bytes received, not with the declared
+ * length. Confined to the connection's I/O thread.
  *
- * <p>Undertow's own receiver is not used, because it allocates the announced length before it checks the limit.
+ * <p>Undertow's own receiver is not used, because it allocates the declared length before it checks the limit.
  */
 final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private static final byte[] NOTHING = {};
-    // Then other connections of the same thread have their turn.
+    // After this many reads, yield to the other connections of the thread.
     private static final int READS_IN_A_ROW = 2;
     private static final long BYTES_PER_SECOND = 128 << 20;
     private static final long BURST_BYTES = 16 << 20;
     private static final int PAUSE_MILLIS = 50;
 
-    /** The end of reading. Exactly one method is called, once. */
+    /** Receives the result of reading. Exactly one method is called, once. */
     public interface Outcome {
         void arrived(byte[] body);
 
         void refused(Response answer);
 
-        /** The client is gone. */
+        /** Called if the client has disconnected. */
         void broken();
     }
 
@@ -52,10 +52,13 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private int size;
     private int room;
 
-    /** Its length, if the client announced it. Then the array fits in the end, and is not copied once more. */
+    /**
+     * The declared length, or else the limit. Caps growth so that the final array fits exactly and needs no further
+     * copy.
+     */
     private int most;
 
-    /** Null while the body came without a wait. */
+    /** Null until reading first has to wait. */
     private @Nullable StreamSourceChannel listenedTo;
 
     private boolean done;
@@ -69,7 +72,10 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         this.outcome = outcome;
     }
 
-    /** The pace of all large bodies of one server together, so that they do not occupy both I/O threads. */
+    /**
+     * Creates the bandwidth limiter that all large bodies of one server share, so that they cannot saturate both I/O
+     * threads.
+     */
     static BandwidthLimiter pace() {
         return new BandwidthLimiter(BYTES_PER_SECOND, BURST_BYTES);
     }
@@ -109,7 +115,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         if (done) {
             return;
         }
-        handleEvent(Objects.requireNonNull(exchange.getRequestChannel(), "nobody else reads the body"));
+        handleEvent(Objects.requireNonNull(exchange.getRequestChannel(), "the request channel is already in use"));
     }
 
     @Override
@@ -148,7 +154,8 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             }
         } catch (IOException e) {
             if (exchange.getConnection().isOpen()) {
-                // Not 400: that would tell whoever repeats a request that its content is wrong, and no try was applied.
+                // Not 400, which would tell a retrying client that the content is invalid and that no attempt was
+                // applied.
                 end(() -> outcome.refused(Problem.HUNG_UP.answer("the body ended early: " + e.getMessage())));
             } else {
                 end(outcome::broken);
@@ -157,8 +164,9 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     }
 
     /**
-     * Undertow suspends reads for each request with a body, and resumes them after the answer: two system calls. Resumed before
-     * the selector has heard of it, there are none. Few clients send more before their answer: only then are reads suspended.
+     * Undertow suspends reads for each request with a body and resumes them after the response, which costs two system
+     * calls. Resuming before the selector sees the change avoids both. Few clients pipeline, and only then are reads
+     * suspended.
      */
     private void keepReadsResumed() {
         var connection = (HttpServerConnection) exchange.getConnection();
@@ -179,7 +187,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             int larger = Math.min(most, Math.max(size + more, 2 * bytes.length));
             if (!memory.reserve(room, larger)) {
                 end(() -> outcome.refused(Problem.OVERLOADED.answer(
-                        "too many large bodies are under way on this node: try again, or at another node")));
+                        "too many large bodies are in flight on this node: retry, or use another node")));
                 return false;
             }
             room = larger;
@@ -190,7 +198,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         return true;
     }
 
-    /** The body is no longer in memory. */
+    /** Releases the memory reserved for the body. */
     void release() {
         memory.reserve(room, 0);
         room = 0;

@@ -4,17 +4,17 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.http.Problem;
 
 /**
- * The part of one answer in the memory for all answers. It covers the messages in the answer and its bytes, until the
- * client has received them. A request is refused when other answers leave no memory for it. Thread-safe.
+ * One response's share of the memory budget for responses. Covers its messages and its serialized bytes until the
+ * client has received them. A request is rejected if other responses have exhausted the budget. Thread-safe.
  */
 public final class ResponseMemory {
     private final InFlightRequests inFlight;
 
-    /** What {@link InFlightRequests#untaken} counts for this answer. */
+    /** The bytes that {@link InFlightRequests#untaken} counts for this response. */
     @GuardedBy("this")
     private int reserved;
 
-    /** Bytes that exist. */
+    /** The bytes actually allocated. */
     @GuardedBy("this")
     private long used;
 
@@ -27,7 +27,7 @@ public final class ResponseMemory {
         reserve(bytes);
     }
 
-    /** Counts {@code more} bytes, which exist now. */
+    /** Records that {@code more} additional bytes have been allocated. */
     public synchronized void take(long more) {
         if (used + more > reserved) {
             reserve(used + more);
@@ -35,13 +35,13 @@ public final class ResponseMemory {
         used += more;
     }
 
-    /** The answer is complete, with {@code length} bytes. Releases what was reserved in vain. */
+    /** Records the final length of the response, and releases the unused reservation. */
     synchronized void complete(long length) {
         used = Math.max(used, length);
         reserve(used);
     }
 
-    /** Only {@code rest} bytes are still in use. */
+    /** Releases all but {@code rest} bytes. */
     public synchronized void shrinkTo(long rest) {
         used = Math.min(used, rest);
         reserve(used);
@@ -61,8 +61,8 @@ public final class ResponseMemory {
         if (!inFlight.untaken.reserve(reserved, after)) {
             inFlight.wantRoom();
             throw Problem.OVERLOADED.refuse(
-                    "too many large answers are under way on this node, and their clients are slow"
-                            + " to read them; nothing was removed: try again, or at another node");
+                    "too many large responses are in flight on this node, and their clients are slow to "
+                            + "read them; nothing was removed: retry, or use another node");
         }
         reserved = after;
     }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Writes the body of one answer to the network, a piece at a time, on the I/O thread. The JDK copies the whole buffer
- * at each attempt to write, so one large buffer would be copied again and again for a client that reads slowly.
+ * Writes one response body in chunks, on the I/O thread. The JDK copies the whole buffer on each write attempt, so a
+ * single large buffer would be copied repeatedly for a slow client.
  */
 final class ResponseWriter implements IoCallback {
     private static final int REFUSAL_MILLIS = 100;
@@ -24,10 +24,10 @@ final class ResponseWriter implements IoCallback {
     private final Runnable broken;
 
     /**
-     * @param doubtful whether the client closed its side before the answer. Perhaps it is gone: then its machine
-     *     refuses the data, and the next write fails. So the last byte is sent a little later, and nobody has the whole
-     *     answer before that is known
-     * @param broken runs when the client is gone
+     * @param maybeDisconnected whether the client closed its side before the response. If it is gone, its host resets
+     *     the connection and the next write fails. The last byte is therefore delayed, so that the response is not
+     *     complete until this is known
+     * @param onDisconnect runs if the client has disconnected
      */
     ResponseWriter(List<byte[]> body, boolean doubtful, Runnable sent, Runnable broken) {
         for (byte[] bytes : body) {

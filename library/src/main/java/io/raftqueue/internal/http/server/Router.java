@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The root handler: makes a {@link Call} of each exchange and finds its route. Never blocks. */
+/** The root handler: wraps each exchange in a {@link Call} and routes it. Never blocks. */
 record Router(
         Routes routes,
         InFlightRequests inFlight,
@@ -26,7 +26,7 @@ record Router(
         CsrfFilter csrfFilter,
         AccessControl accessControl)
         implements HttpHandler {
-    /** Nobody reads more from a client that showed no token. */
+    /** The body limit for unauthenticated clients. */
     private static final int STRANGERS_BYTES = 1 << 10;
 
     @Override
@@ -39,7 +39,8 @@ record Router(
         Uri uri = new Uri(List.of(), List.of());
         Problem.Refusal malformed = null;
         try {
-            // Undertow drops what follows a semicolon, but a proxy before it may not, and would see another path.
+            // Undertow strips everything after a semicolon, but a proxy in front of it may not, and would see a
+            // different path.
             if (exchange.getRequestURI().indexOf(';') >= 0
                     || !exchange.getPathParameters().isEmpty()) {
                 throw Problem.MALFORMED.refuse("the path has a semicolon");
@@ -48,15 +49,15 @@ record Router(
         } catch (Problem.Refusal refusal) {
             malformed = refusal;
         }
-        // The route is looked up first, so that every refusal has its error format.
+        // The route is looked up first, so that every rejection uses its error format.
         List<String> path = uri.path().isEmpty() && CsrfFilter.wantsHtml(exchange) ? routes.homePage() : uri.path();
         Route found =
                 malformed == null ? routes.find(exchange.getRequestMethod().toString(), path) : null;
         ErrorFormat errorFormat = found == null ? ProblemJson.FORMAT : found.errorFormat();
         var call = new Call(exchange, uri, inFlight, errorFormat);
         if (!inFlight.enter(call, found != null && found.has(Route.Trait.ALWAYS_ADMITTED))) {
-            call.answer(Problem.OVERLOADED.answer(
-                    "too many requests wait on this node (" + inFlight.count() + "): try again, or at another node"));
+            call.answer(Problem.OVERLOADED.answer("too many requests are in flight on this node (" + inFlight.count()
+                    + "): retry, or use another node"));
             return;
         }
         exchange.addExchangeCompleteListener((ended, next) -> {
@@ -85,7 +86,9 @@ record Router(
         call.run(limit, working -> answered(exchange, handler, working));
     }
 
-    /** The connection is busy while this node works on the request. While it waits for the client, it may be closed. */
+    /**
+     * Runs the handler with the connection marked busy. A connection may be evicted only while it waits for the client.
+     */
     private CompletableFuture<Response> answered(HttpServerExchange exchange, Call.Handler handler, Call call) {
         connections.busy(exchange);
         try {
@@ -99,7 +102,10 @@ record Router(
         }
     }
 
-    /** Refuses the request, but reads the body, within the limit, so that the connection can be used again. */
+    /**
+     * Returns a route that rejects the request but reads the body, up to the limit, so that the connection can be
+     * reused.
+     */
     private Route refusal(Problem.Refusal refusal, ErrorFormat errorFormat) {
         return new Route(
                 call -> CompletableFuture.completedFuture(refusal.answer()),
@@ -109,7 +115,10 @@ record Router(
                 Set.of());
     }
 
-    /** Call it after the call was counted: either this sees that the node closes, or closing waits for the call. */
+    /**
+     * Must be called after the call has been counted: then either this sees the shutdown, or the shutdown waits for the
+     * call.
+     */
     private Route checked(Call call, HttpServerExchange exchange, List<String> path, @Nullable Route route) {
         if (inFlight.closing()) {
             throw Problem.CLOSING.refuse("this node is shutting down: use another one");
@@ -128,13 +137,13 @@ record Router(
         return route;
     }
 
-    /** Receivers would get encoded bodies as they are, without the header that says how to decode them. */
+    /** Rejects encoded bodies, because consumers would receive them without the header that says how to decode them. */
     private static void checkEncoding(HttpServerExchange exchange, HttpString header, String plain) {
         for (String encoding : exchange.getRequestHeaders().eachValue(header)) {
             if (!encoding.trim().equalsIgnoreCase(plain)) {
                 throw Problem.ENCODED.refuse(
                         "the body has " + header + " " + Uri.shortened(encoding)
-                                + "; nothing was stored: send it plain",
+                                + "; nothing was stored: send it without encoding",
                         "Accept-Encoding",
                         "identity");
             }

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The handlers by path and method. In a path, the segment {@code {}} stands for any one segment. */
+/** The routing table, by path and method. In a path pattern, {@code {}} matches any one segment. */
 public final class Routes {
     private static final String ANY = "{}";
 
@@ -33,7 +33,7 @@ public final class Routes {
         this.bodyLimit = bodyLimit;
     }
 
-    /** The limit for routes without their own. */
+    /** Returns the default body limit. */
     public int bodyLimit() {
         return bodyLimit;
     }
@@ -66,7 +66,7 @@ public final class Routes {
         return path.equals("/") ? List.of() : List.of(path.substring(1).split("/"));
     }
 
-    /** For tests: the listed methods of each path. */
+    /** Returns the listed methods of each path. Visible for testing. */
     public Map<String, Set<String>> served() {
         var served = new HashMap<String, Set<String>>();
         literal.forEach((pattern, place) -> served.put("/" + String.join("/", pattern), place.listedMethods()));
@@ -84,7 +84,7 @@ public final class Routes {
     Problem.Refusal noRoute(List<String> path) {
         Place place = place(path);
         if (place == null) {
-            return Problem.NOT_FOUND.refuse("nothing is served at this path; GET / has a list");
+            return Problem.NOT_FOUND.refuse("nothing is served at this path; GET / lists the endpoints");
         }
         String allowed = String.join(", ", place.listedMethods());
         return Problem.METHOD.refuse("this path takes " + allowed, "Allow", allowed);

@@ -39,7 +39,7 @@ import org.xnio.XnioIoThread;
 import org.xnio.XnioWorker;
 import org.xnio.channels.AcceptingChannel;
 
-/** Runs Undertow's listener on its own XNIO worker, to need few threads and finish requests before it closes. */
+/** Runs Undertow's listener on a dedicated XNIO worker, to keep the thread count low and allow graceful shutdown. */
 public record UndertowServer(
         XnioWorker worker,
         List<XnioExecutor.Key> rounds,
@@ -59,7 +59,7 @@ public record UndertowServer(
     private static final int RECEIVE_BUFFER_BYTES = 128 << 10;
     private static final int SEND_BUFFER_BYTES = 128 << 10;
 
-    /** As long as the headers of a message may be, and the usual ones. */
+    /** The maximum size of a message's headers, plus an allowance for ordinary HTTP headers. */
     private static final int LONGEST_HEAD_BYTES = (64 + 16) << 10;
 
     private static final int MOST_HEADERS = 200;
@@ -146,12 +146,12 @@ public record UndertowServer(
             accessControl.close();
             throw new IllegalStateException(
                     "http address " + listen + " is not available: " + e.getMessage()
-                            + ": stop what uses it, or choose another address",
+                            + ": stop the process that uses it, or choose another address",
                     e);
         }
     }
 
-    /** A round may begin just before it is removed. XNIO would log that as an error. */
+    /** A periodic task may fire just before it is cancelled. XNIO would log the rejection as an error. */
     private static void unlessClosed(XnioWorker worker, Runnable round) {
         try {
             worker.execute(round);
@@ -176,13 +176,13 @@ public record UndertowServer(
                 connection = acceptor.accept();
             }
         } catch (ClosedChannelException e) {
-            LOG.debug("no more connections: the server closes", e);
+            LOG.debug("no longer accepting connections: the server is closing", e);
         } catch (IOException e) {
             LOG.warn("a connection could not be accepted: {}", e.toString());
         }
     }
 
-    @SuppressWarnings("unchecked") // XNIO's accepting channels give out stream connections
+    @SuppressWarnings("unchecked") // XNIO's accepting channels return stream connections
     private static AcceptingChannel<StreamConnection> acceptor(
             XnioWorker worker,
             InetSocketAddress socketAddress,
@@ -193,12 +193,12 @@ public record UndertowServer(
                 .set(Options.TCP_NODELAY, true)
                 .set(Options.REUSE_ADDRESSES, true)
                 .set(Options.BACKLOG, 1_000)
-                // Small, because the kernel holds this much for each client that sends without end.
+                // Small, because the kernel buffers this much for each client that keeps sending.
                 .set(Options.RECEIVE_BUFFER, RECEIVE_BUFFER_BYTES)
-                // Small, because data that the kernel took counts as delivered, even if nobody reads it.
+                // Small, because data accepted by the kernel counts as delivered even if the client never reads it.
                 .set(Options.SEND_BUFFER, SEND_BUFFER_BYTES)
-                // XNIO accepts connections before the limiter can refuse them. Without this limit, a burst would take
-                // all file descriptors.
+                // XNIO accepts connections before the limiter can reject them. Without this limit, a burst would
+                // exhaust the file descriptors.
                 .set(Options.CONNECTION_HIGH_WATER, limits.connections() + NOT_ADMITTED_YET)
                 .getMap();
         return (AcceptingChannel<StreamConnection>)
@@ -228,11 +228,11 @@ public record UndertowServer(
                 server.unregisterMBean(name);
             }
         } catch (JMException e) {
-            LOG.debug("XNIO stays registered", e);
+            LOG.debug("could not unregister the XNIO MBean", e);
         }
     }
 
-    /** The number of requests whose answer is not yet fully sent. */
+    /** Returns the number of requests whose response has not been sent completely. */
     public int underWay() {
         return inFlight.count();
     }
