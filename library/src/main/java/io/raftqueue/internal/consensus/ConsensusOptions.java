@@ -4,18 +4,19 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Times and bounds of the consensus.
+ * The timeouts and limits of the consensus module. Defaults are in parentheses.
  *
- * @param electionTimeoutMin a server that received a message of its leader within this time votes for no other (1 s)
- * @param electionTimeoutMax followers start an election after a random time between electionTimeoutMin and this (2 s)
- * @param heartbeatInterval interval of the leader's heartbeats, and of resends (200 ms)
- * @param quorumTimeout a leader without contact to a majority for this time steps down (2 s)
- * @param brokenLinkDelay an election starts within this time after the connection to the leader broke (60 ms)
- * @param windowEntries most entries in flight to one follower (20,000)
- * @param windowBytes most bytes of payload in flight to one follower, plus one entry (4 MiB)
- * @param batchBytes most bytes of payload in one AppendRequest, plus one entry (256 KiB)
- * @param promotionLag a learner that lacks more entries than this cannot become a voter (10,000)
- * @param earliestTerm lowest term for which this server starts an election (0)
+ * @param electionTimeoutMin a server that has heard from its leader within this time grants no votes (1 s)
+ * @param electionTimeoutMax a follower starts an election after a random timeout between electionTimeoutMin and this (2
+ *     s)
+ * @param heartbeatInterval the interval between heartbeats, and between resends (200 ms)
+ * @param quorumTimeout a leader steps down after this long without contact with a quorum (2 s)
+ * @param brokenLinkDelay the maximum delay before an election after the connection to the leader is lost (60 ms)
+ * @param windowEntries the maximum number of entries in flight to one follower (20,000)
+ * @param windowBytes the maximum payload bytes in flight to one follower, plus one entry (4 MiB)
+ * @param batchBytes the maximum payload bytes in one AppendRequest, plus one entry (256 KiB)
+ * @param promotionLag the maximum number of entries that a learner may lag by and still be promoted (10,000)
+ * @param earliestTerm the lowest term in which this server campaigns (0)
  */
 public record ConsensusOptions(
         Duration electionTimeoutMin,
@@ -46,9 +47,9 @@ public record ConsensusOptions(
     }
 
     /**
-     * Options for a server that started at this time: it begins no term below the seconds since 1970. If directories
-     * are replaced by older copies, the log goes on from there with other entries. Their terms are then higher than
-     * those of the lost entries, so nobody confuses the two.
+     * Returns options for a server started at the given time, which never campaigns in a term below that time in epoch
+     * seconds. If data directories are restored from older copies, the log continues with different entries. Their
+     * terms are then higher than those of the lost entries, so the two cannot be confused.
      */
     public ConsensusOptions startedAt(Instant time) {
         // Even with a wrong clock, the term must stay within the range that other servers accept.
@@ -66,7 +67,7 @@ public record ConsensusOptions(
                 second);
     }
 
-    /** The defaults, as given for each parameter. */
+    /** Returns the default options. */
     public static ConsensusOptions defaults() {
         return new ConsensusOptions(
                 Duration.ofMillis(1000),

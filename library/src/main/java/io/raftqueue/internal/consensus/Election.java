@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Leader election (paper, 5.2 and 5.4.1) with pre-vote (thesis 9.6). Servers do not vote against a live leader (thesis
- * 4.2.3, 6.2). The voters are those of the newest configuration in the candidate's own log, by incarnation. A server
- * also votes if its own log does not say yet that it is a voter, because the candidate's log may be newer (thesis
- * 4.2.1).
+ * Leader election (paper, 5.2 and 5.4.1) with pre-vote (thesis 9.6) and leader stickiness: servers do not vote while
+ * they have a live leader (thesis 4.2.3, 6.2). The voters are those in the newest configuration of the candidate's own
+ * log, identified by incarnation. A server also votes if its own log does not yet list it as a voter, because the
+ * candidate's log may be newer (thesis 4.2.1).
  */
 final class Election {
     private static final int MOST_DOUBLINGS = 3;
@@ -21,7 +21,10 @@ final class Election {
     private final Set<UUID> granted = new LinkedHashSet<>();
     private long deadline;
     private boolean yielded;
-    /** How often this server was a candidate since it last led, or heard a leader; at most {@link #MOST_DOUBLINGS}. */
+    /**
+     * The number of campaigns since this server last led or heard from a leader, capped at
+     * {@link #MAX_BACKOFF_DOUBLINGS}.
+     */
     private int campaigns;
 
     Election(Server server) {
@@ -29,8 +32,8 @@ final class Election {
     }
 
     /**
-     * At the start no leader is known, so this tries an election soon; pre-votes disturb nobody. A single voter does
-     * not wait.
+     * Schedules an early election, because no leader is known at startup and pre-votes are not disruptive. A sole voter
+     * does not wait.
      */
     void start() {
         Configuration c = server.configuration();
@@ -51,7 +54,7 @@ final class Election {
         restartTimer();
     }
 
-    /** The connection to the leader broke, so it is probably dead: tries an election soon. */
+    /** Schedules an early election, because a lost connection suggests that the leader is dead. */
     void leaderUnreachable() {
         server.setLeader(null);
         long soon = server.randomDeadline(0, server.options.brokenLinkDelay().toNanos());
@@ -67,7 +70,7 @@ final class Election {
         }
     }
 
-    /** Without room for a no-op, a server could win the election, but not lead. */
+    /** Without disk space for a no-op, a server could win the election but could not lead. */
     private boolean couldLead() {
         return server.storage.roomFor(InternalEntryCodec.noOp().length);
     }
@@ -91,8 +94,8 @@ final class Election {
     private void campaign(boolean transfer) {
         server.advanceTerm(Math.max(server.term() + 1, server.options.earliestTerm()), server.self);
         server.become(RaftRole.CANDIDATE);
-        // After a split vote, the next try is soon. It begins with a pre-vote, so the term does not grow in vain.
-        // Each try lasts twice as long as the one before, because the votes may have waited for slow disks.
+        // Retry soon after a split vote. The retry starts with a pre-vote, so the term does not grow needlessly. Each
+        // attempt waits twice as long as the last, because slow disks may have delayed the votes.
         long beat = server.options.heartbeatInterval().toNanos() << campaigns;
         campaigns = Math.min(campaigns + 1, MOST_DOUBLINGS);
         deadline = server.randomDeadline(beat, 3 * beat);
@@ -144,7 +147,7 @@ final class Election {
         boolean sticky = server.rules.sticksToLiveLeader() && server.hearsLeader();
         boolean grant = r.term() > server.term() && !sticky && upToDate(r.lastIndex(), r.lastTerm());
         if (grant && server.role == RaftRole.FOLLOWER && !yielded) {
-            // The other candidate goes first, once: two elections at the same moment would split the vote.
+            // Yield to the other candidate, once: simultaneous elections would split the vote.
             yielded = true;
             long beat = server.options.heartbeatInterval().toNanos();
             long later = server.randomDeadline(beat, 2 * beat);
@@ -167,7 +170,7 @@ final class Election {
     void onVoteRequest(UUID from, VoteRequest r) {
         boolean transfer = r.transfer() && server.knows(from);
         if (r.term() > server.term() && !transfer && server.rules.sticksToLiveLeader() && server.hearsLeader()) {
-            return; // a server that was cut off or removed must not depose a live leader
+            return; // a partitioned or removed server must not disrupt a live leader
         }
         boolean free = r.term() > server.term()
                 || (r.term() == server.term()
@@ -200,8 +203,8 @@ final class Election {
     }
 
     /**
-     * The leader asks this server to take over (thesis 3.10). There is no pre-vote, and voters ignore that they have a
-     * leader.
+     * Campaigns immediately for a leadership transfer (thesis 3.10). Skips the pre-vote, and voters ignore leader
+     * stickiness.
      */
     void onTimeoutNow(UUID from) {
         if (server.role == RaftRole.FOLLOWER && from.equals(server.leader) && couldLead()) {

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.consensus;
 
 /**
- * One entry of the replicated log.
+ * An entry of the replicated log.
  *
- * @param internal true for entries of the consensus itself (no-op, configuration), false for commands of the state
- * @param time cluster time in milliseconds when the leader appended the entry; never decreases along the log
+ * @param internal true for consensus entries (no-op, configuration), false for state machine commands
+ * @param time the cluster time in milliseconds at which the leader appended it; never decreases along the log
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Entry(long index, long term, boolean internal, long time, byte[] payload) {}

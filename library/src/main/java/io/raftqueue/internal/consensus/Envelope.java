@@ -4,9 +4,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message with its sender and receiver. A server drops messages for other incarnations (with a new disk it is another
- * server), and messages of other clusters.
- *
- * @param clusterId null if the sender does not belong to a cluster yet
+ * A message with its sender and recipient. A server drops messages from other clusters and messages addressed to other
+ * incarnations (a server with a new disk is a different server).
  */
 public record Envelope(@Nullable UUID clusterId, UUID from, UUID to, RaftMessage message) {}

@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The log of a follower or learner (paper, 5.3): compares it with the leader's, truncates and appends, acknowledges and
- * commits. {@link #flush} sends one answer for all requests before it.
+ * The follower's side of log replication (paper, 5.3), also used by learners: runs the consistency check, truncates,
+ * appends, acknowledges and commits. {@link #flush} sends one response for all preceding requests.
  */
 final class FollowerLog {
     private final Server server;
-    /** Up to this index the log is known to equal the leader's. */
+    /** The index up to which the log is known to match the leader's. */
     private long verified;
-    /** The largest commit index that this term's leader sent. It may be larger than {@link #verified}. */
+    /** The highest commit index received from this term's leader. It may exceed {@link #verified}. */
     private long leaderCommit;
 
     private long ackedDurable;
-    /** Bytes of the entries for which there is no room on disk; 0 while there is room. */
+    /** The bytes of the entries that do not fit on disk; 0 while there is space. */
     private long bytesWithoutRoom;
 
     private boolean answerDue;
@@ -57,22 +57,23 @@ final class FollowerLog {
         }
         compareCommitted(prev, r.prevTerm());
         long matched = take(prev, r.entries());
-        server.time.heard(r.term(), r.time()); // it counts only now if these are the first entries of this leader
+        server.time.heard(
+                r.term(), r.time()); // if these are this leader's first entries, its time is accepted only now
         if (matched < prev + r.entries().size()) {
-            bytesWithoutRoom = Math.max(1, bytesOf(r)); // there was no room after all
+            bytesWithoutRoom = Math.max(1, bytesOf(r)); // the disk was full after all
             return;
         }
         verified = Math.max(verified, Math.max(matched, server.commitIndex));
-        // Entries are acknowledged when they are on disk. A probe, or entries that are already there, get an answer at
-        // once.
+        // Entries are acknowledged once they are durable. A probe, or entries that are already present, get an
+        // immediate response.
         answerDue |= r.entries().isEmpty() || ackable() >= verified || ackable() > ackedDurable;
         commitHeard(r.commitIndex());
     }
 
     /**
-     * Throws if the leader's entry differs from a committed one. Every later leader has all committed entries (paper,
-     * 5.4.3), unless directories were replaced by older copies. If the own entry is compacted, only an impossible term
-     * shows the difference.
+     * Throws if the leader's entry conflicts with a committed one. Every later leader has all committed entries (paper,
+     * 5.4.3), unless data directories were restored from older copies. If the local entry has been compacted, only an
+     * impossible term reveals the conflict.
      */
     private void compareCommitted(long index, long term) {
         if (index == 0 || index > server.commitIndex) {
@@ -90,9 +91,9 @@ final class FollowerLog {
     }
 
     /**
-     * Whether there is no room for the leader's entries. Then this server answers nothing, not even probes. So the
-     * leader sends only a small probe now and then, until there is room. After an answer it would send all entries
-     * again.
+     * Whether the disk is too full for the leader's entries. If so, this server responds to no append, not even a
+     * probe, so the leader sends only an occasional small probe until space is freed. A response would make it resend
+     * all entries.
      */
     private boolean lacksRoom(AppendRequest r) {
         bytesWithoutRoom = Math.max(bytesWithoutRoom, bytesOf(r));
@@ -120,8 +121,8 @@ final class FollowerLog {
     }
 
     /**
-     * Skips entries that are already there, truncates the log at the first difference, and appends the rest if there is
-     * room. Returns the last index at which the logs match.
+     * Skips entries that are already present, truncates the log at the first conflict, and appends the rest if there is
+     * space. Returns the last index at which the logs match.
      */
     private long take(long prev, List<Entry> entries) {
         RaftStorage storage = server.storage;
@@ -164,8 +165,8 @@ final class FollowerLog {
     }
 
     /**
-     * Answers that the logs differ. The hint skips terms that the leader cannot have, so that it needs few probes
-     * (paper, end of 5.3).
+     * Rejects an append that failed the consistency check. The hint skips terms that the leader cannot have, so that it
+     * needs few probes (paper, end of 5.3).
      */
     private void refuse(UUID from, AppendRequest r) {
         long hint = TermSearch.lastAtMost(
@@ -197,10 +198,10 @@ final class FollowerLog {
         answerDue |= ackable() > ackedDurable;
     }
 
-    /** A snapshot replaced the log up to {@code index}. */
+    /** Called when a snapshot has replaced the log up to {@code index}. */
     void snapshotInstalled(long index) {
         verified = Math.max(verified, index);
-        bytesWithoutRoom = 0; // the snapshot may have had these entries
+        bytesWithoutRoom = 0; // the snapshot may cover these entries
         answerDue = true;
         commit();
     }
@@ -214,7 +215,7 @@ final class FollowerLog {
             ackedDurable = ackable();
             server.send(leader, new HeartbeatResponse(server.term(), roundToAnswer, verified, ackedDurable));
         }
-        if (answerDue) { // also after a heartbeat's answer, which does not say that this server accepts entries
+        if (answerDue) { // sent even after a heartbeat response, which does not show that this server accepts entries
             ackedDurable = ackable();
             server.send(leader, new AppendResponse(server.term(), verified, ackedDurable));
         }

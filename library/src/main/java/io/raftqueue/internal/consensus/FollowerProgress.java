@@ -3,7 +3,7 @@ package io.raftqueue.internal.consensus;
 import io.raftqueue.internal.consensus.FollowerStatus.State;
 import java.util.ArrayDeque;
 
-/** The state of one follower, as its leader knows it, and the entries in flight to it. */
+/** The leader's view of one follower's replication progress, including the entries in flight to it. */
 final class FollowerProgress {
     private record Sent(long lastIndex, int entries, long bytes) {}
 
@@ -13,31 +13,40 @@ final class FollowerProgress {
 
     Member member;
     State state = State.PROBE;
-    /** Up to this index, the follower has the leader's log on disk. Never decreases within a term. */
+    /**
+     * The highest index known to be durable on the follower and to match the leader's log. Never decreases within a
+     * term.
+     */
     long match;
-    /** How often in a row it refused entries that it had acknowledged. */
+    /** The number of consecutive rejections of entries that the follower had already acknowledged. */
     int refusals;
-    /** The next entry to send. */
+    /** The index of the next entry to send. */
     long next;
-    /** A probe is in flight, sent at {@link #movedAt}. */
+    /** Whether a probe is in flight, sent at {@link #lastProgressAt}. */
     boolean probing;
-    /** It has received entries since the last probe, so its refusals of earlier requests have all arrived. */
+    /**
+     * Whether the follower has received entries since the last probe, so that all rejections of earlier requests have
+     * arrived.
+     */
     boolean receives;
-    /** When entries were last sent or acknowledged. Resends are measured from here. */
+    /** When entries were last sent or acknowledged. The resend timeout is measured from here. */
     long movedAt;
 
     boolean heard;
-    /** When its last message arrived; until then, when the term began. */
+    /** When the follower's last message arrived; initially the start of the term. */
     long heardAt;
-    /** The connection to it broke, at {@link #lostAt}, and no message arrived since. */
+    /** Whether the connection was lost, at {@link #disconnectedAt}, with no message since. */
     private boolean lost;
 
     private long lostAt;
-    /** The newest heartbeat round that it answered. */
+    /** The latest heartbeat round that the follower acknowledged. */
     long roundAnswered;
-    /** The commit index that was last sent to it. */
+    /** The commit index last sent to the follower. */
     long commitSent;
-    /** Index of the configuration that removed it, or 0. It is dropped after it has received that entry. */
+    /**
+     * The index of the configuration that removed the follower, or 0. The leader stops tracking it once it has received
+     * that entry.
+     */
     long removedBy;
 
     FollowerProgress(Member member, long next, long now) {
@@ -60,7 +69,7 @@ final class FollowerProgress {
         }
     }
 
-    /** Whether its connection has been broken for this time: then it counts as dead without a longer wait. */
+    /** Whether the connection has been down for this long, in which case the follower is presumed dead. */
     boolean gone(long now, long nanos) {
         return lost && now - lostAt >= nanos;
     }
@@ -92,9 +101,10 @@ final class FollowerProgress {
     }
 
     /**
-     * The follower's log equals the leader's up to {@code verified}, and is on disk up to {@code durable}.
+     * Records that the follower's log matches the leader's up to {@code verified} and is durable up to {@code durable}.
      *
-     * @param toAppend whether it answers an AppendRequest; followers without room for entries answer only heartbeats
+     * @param isAppendResponse whether this responds to an AppendRequest; a follower with a full disk responds only to
+     *     heartbeats
      */
     void answered(long verified, long durable, boolean toAppend, long now) {
         match = Math.max(match, durable);
@@ -115,12 +125,12 @@ final class FollowerProgress {
             if (verified >= next) {
                 next = verified + 1;
             } else if (inFlight.isEmpty() && verified < next - 1) {
-                probe(Math.max(match, verified) + 1); // it restarted, and has to compare its log again
+                probe(Math.max(match, verified) + 1); // the follower restarted and must verify its log again
             }
         }
     }
 
-    /** Looks again for the index at which the logs agree, beginning before {@code from}. */
+    /** Returns to the probe state, to find the last matching index below {@code from}. */
     void probe(long from) {
         state = State.PROBE;
         probing = false;

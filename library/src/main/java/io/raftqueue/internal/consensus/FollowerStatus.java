@@ -1,21 +1,21 @@
 package io.raftqueue.internal.consensus;
 
 /**
- * A follower as its leader sees it.
+ * The leader's view of a follower.
  *
- * @param match up to this index, it has the leader's log on disk
- * @param lag number of entries that it lacks
- * @param silentMillis milliseconds since its last answer; -1 if it has not answered in this term
- * @param inFlightBytes payload in flight
+ * @param match the highest index known to be durable on the follower
+ * @param lag the number of entries it is behind
+ * @param millisSinceContact the time since its last response; -1 if it has not responded in this term
+ * @param inFlightBytes the payload bytes in flight
  */
 public record FollowerStatus(Member member, State state, long match, long lag, long silentMillis, long inFlightBytes) {
-    /** How the leader sends entries to it. */
+    /** How the leader replicates to the follower. */
     public enum State {
-        /** The leader looks for the index at which the logs agree, by one small probe at a time. */
+        /** The leader searches for the last matching index, one small probe at a time. */
         PROBE,
-        /** The leader sends entries without waiting for each answer. */
+        /** The leader pipelines entries without waiting for each response. */
         REPLICATE,
-        /** The log no longer has the entries that it lacks, so it gets a snapshot. */
+        /** The entries that the follower needs have been compacted, so it receives a snapshot. */
         SNAPSHOT
     }
 }

@@ -14,7 +14,7 @@ import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
 import java.util.UUID;
 
-/** Receives all messages: checks addresses and terms (paper, 5.1), and passes each message to its handler. */
+/** Validates the addresses and terms of incoming messages (paper, 5.1) and dispatches them. */
 final class Inbox {
     private final Server server;
     private final MessageBounds bounds;
@@ -30,8 +30,8 @@ final class Inbox {
         if (!admitted(e) || !bounds.allow(m) || !accepts(from, m)) {
             return;
         }
-        // A request for votes must not raise the term while there is a live leader, so the election handles these
-        // itself.
+        // A vote request must not raise the term while there is a live leader, so Election handles the terms of these
+        // messages.
         if (m instanceof PreVoteRequest r) {
             server.election.onPreVoteRequest(from, r);
         } else if (m instanceof PreVoteResponse r) {
@@ -69,7 +69,7 @@ final class Inbox {
         return mine == null || mine.equals(theirs);
     }
 
-    /** Whether a server without a cluster may send this message to one that has a cluster. */
+    /** Whether a server that has no cluster yet may send this message to one that has. */
     private static boolean answer(RaftMessage m) {
         return answersQuestion(m) || m instanceof ReadRequest;
     }
@@ -83,9 +83,9 @@ final class Inbox {
     }
 
     /**
-     * Whether to accept the message. Leaders and candidates may be members that this server does not know yet, because
-     * its log lags (thesis 4.1). Answers count only from known members. An unknown server cannot become leader while
-     * there is a live one.
+     * Whether to accept the message. A leader or candidate may be a member that this server does not know yet, because
+     * its log lags (thesis 4.1). Responses are accepted only from known members. An unknown server cannot become leader
+     * while there is a live one.
      */
     private boolean accepts(UUID from, RaftMessage m) {
         if (server.knows(from) || from.equals(server.leader)) {
@@ -98,7 +98,7 @@ final class Inbox {
         return asksRead || m instanceof PreVoteRequest || m instanceof VoteRequest;
     }
 
-    /** Whether an unknown server may lead this term. */
+    /** Whether an unknown server may be the leader of this term. */
     private boolean mayLead(long term) {
         return term > server.term() ? !server.hearsLeader() : term < server.term() || server.leader == null;
     }
@@ -106,7 +106,7 @@ final class Inbox {
     private void fromLeader(UUID from, RaftMessage m) {
         if (m.term() < server.term()) {
             if (server.rules.answersStaleTerms()) {
-                // Tells the leader of an old term that there is a newer one.
+                // Makes a stale leader step down by sending it the newer term.
                 server.send(from, new AppendResponse(server.term(), 0, 0));
             }
             return;
@@ -151,7 +151,7 @@ final class Inbox {
             server.advanceTerm(term, null);
         }
         if (!leader.equals(server.leader)) {
-            return false; // a late chunk does not prove who leads; the next heartbeat does
+            return false; // a delayed chunk does not establish the leader; the next heartbeat does
         }
         server.follow(leader);
         return index > server.commitIndex || !server.rules.ignoresStaleSnapshots();

@@ -9,12 +9,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of the payloads of internal entries.
+ * The payload format of internal entries.
  *
  * <pre>
  *   u8 version = 1
- *   u8 kind      0 no-op (nothing follows); 2 no-op with the calendar: i64 how far it is ahead of the cluster's time, in ms;
- *                3 the same, and members began from copies of their directories; 1 configuration:
+ *   u8 kind      0 no-op (nothing follows); 2 no-op with the wall clock: i64 offset from cluster time, in ms;
+ *                3 the same, and the members were restored from backups; 1 configuration:
  *   16 cluster id, u16 members, each: 16 incarnation, u8 voter, and id, raft address, http address as u16 length + UTF-8
  * </pre>
  */
@@ -29,17 +29,17 @@ public final class InternalEntryCodec {
 
     private InternalEntryCodec() {}
 
-    /** The payload of a no-op. */
+    /** Returns the payload of a no-op. */
     public static byte[] noOp() {
         return new byte[] {VERSION, NO_OP};
     }
 
     /**
-     * The payload of a no-op that says how far the calendar is ahead of the cluster's time. Only for members that all read
-     * state level 6.
+     * Returns the payload of a no-op that carries the offset of the cluster wall clock from cluster time. Requires all
+     * members to support format level 6.
      *
-     * @param aheadMillis from 0 on
-     * @param restored whether members began from older copies of their directories
+     * @param offsetMillis non-negative
+     * @param restored whether the members were restored from backups
      */
     public static byte[] calendar(long aheadMillis, boolean restored) {
         WireWriter out = new WireWriter(CALENDAR_BYTES);
@@ -49,18 +49,18 @@ public final class InternalEntryCodec {
                 .toByteArray();
     }
 
-    /** Whether {@link #calendar} wrote into this payload that members were restored. */
+    /** Whether the payload is a {@link #wallClockNoOp} that marks a restore from backups. */
     public static boolean restored(byte[] payload) {
         return payload.length == CALENDAR_BYTES && payload[1] == RESTORED;
     }
 
-    /** What {@link #calendar} wrote into this payload; -1 if it is another one. */
+    /** Returns the offset in a {@link #wallClockNoOp} payload, or -1 for any other payload. */
     public static long calendarAhead(byte[] payload) {
         boolean calendar = restored(payload) || (payload.length == CALENDAR_BYTES && payload[1] == CALENDAR);
         return calendar ? new WireReader("internal entry", payload, 2, CALENDAR_BYTES).getLong() : -1;
     }
 
-    /** The payload of a configuration entry. */
+    /** Returns the payload of a configuration entry. */
     public static byte[] encode(Configuration configuration) {
         WireWriter out = new WireWriter(256);
         out.putByte(VERSION);
@@ -77,7 +77,10 @@ public final class InternalEntryCodec {
         return out.toByteArray();
     }
 
-    /** The payload of an internal entry, as that cluster writes it: with its own id, if it is a configuration. */
+    /**
+     * Returns the payload with its cluster id replaced by the given one. Payloads other than configurations are
+     * returned unchanged.
+     */
     public static byte[] inCluster(UUID cluster, byte[] payload) {
         if (payload.length < CLUSTER_AT + 2 * Long.BYTES || payload[1] != CONFIGURATION) {
             return payload;
@@ -95,9 +98,9 @@ public final class InternalEntryCodec {
     }
 
     /**
-     * The configuration in an internal entry's payload; null for a no-op.
+     * Returns the configuration in an internal entry's payload, or null for a no-op.
      *
-     * @throws IllegalArgumentException when the payload is malformed or of an unknown version
+     * @throws IllegalArgumentException if the payload is malformed or has an unknown version
      */
     public static @Nullable Configuration decode(byte[] payload) {
         WireReader in = new WireReader("internal entry", payload);
@@ -111,7 +114,7 @@ public final class InternalEntryCodec {
             case NO_OP -> null;
             case CALENDAR, RESTORED -> {
                 if (in.getLong() < 0) {
-                    throw in.malformed("a calendar that is behind the cluster's time");
+                    throw in.malformed("a negative wall clock offset");
                 }
                 yield null;
             }

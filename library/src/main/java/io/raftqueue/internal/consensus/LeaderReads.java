@@ -8,12 +8,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read index (thesis 6.4). A read gets the current commit index, after a majority answered a heartbeat round that
- * began after the read arrived. It also waits until the no-op of this term is committed. One round serves all waiting
- * reads.
+ * The leader's side of ReadIndex (thesis 6.4). A read is assigned the current commit index, once a quorum has
+ * acknowledged a heartbeat round that started after the read arrived. Reads also wait until this term's no-op is
+ * committed. One round serves all pending reads.
  */
 final class LeaderReads {
-    /** @param origin the server that asked; null for this one */
+    /**
+     * @param origin the requesting server; null for this one
+     */
     private record Reader(@Nullable UUID origin, long id) {}
 
     private final Server server;
@@ -69,7 +71,7 @@ final class LeaderReads {
         }
     }
 
-    /** Returns this server's open reads, to ask the next leader. Other servers ask again themselves. */
+    /** Returns this server's pending reads, to be retried with the next leader. Other servers retry their own. */
     List<Long> end() {
         List<Long> own = new ArrayList<>();
         for (List<Reader> readers : List.of(inRound, waiting)) {

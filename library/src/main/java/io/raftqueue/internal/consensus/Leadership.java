@@ -13,10 +13,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One server as the leader of one term: its followers, proposals and heartbeats, what it commits, and when it steps
- * down.
- */
+/** The leader's state for one term: followers, proposals, heartbeats, commit index advancement and stepping down. */
 final class Leadership {
     final long term;
     final LeaderReads reads;
@@ -42,8 +39,8 @@ final class Leadership {
     }
 
     /**
-     * Appends a no-op first, because a leader can commit older entries only together with one of its own term (paper,
-     * section 8).
+     * Starts by appending a no-op, because a leader can commit entries of earlier terms only together with one of its
+     * own term (paper, section 8).
      */
     void begin() {
         server.time.anchor(server.now);
@@ -64,7 +61,7 @@ final class Leadership {
     }
 
     /**
-     * This server no longer leads. Proposals that were not appended are dropped, and open reads go to the next leader.
+     * Called when this server steps down. Unappended proposals are dropped, and pending reads go to the next leader.
      */
     void end() {
         server.reads.returned(reads.end());
@@ -83,7 +80,7 @@ final class Leadership {
     }
 
     /**
-     * Appends a configuration at once, after all earlier proposals, so that it is in force when the next change is
+     * Appends a configuration immediately, after all earlier proposals, so that it is in effect when the next change is
      * checked.
      */
     long appendConfiguration(Configuration next) {
@@ -91,7 +88,7 @@ final class Leadership {
         if (!proposals.flush()) {
             retire();
             throw new ConfigurationRefusedException(
-                    Reason.NO_ROOM, "the leader's disk has no room for earlier proposals");
+                    Reason.NO_ROOM, "the leader's disk is too full for earlier proposals");
         }
         return index;
     }
@@ -99,7 +96,7 @@ final class Leadership {
     /** @param awaited see {@link Consensus#flush(long, long)} */
     void flush(long awaited) {
         if (!proposals.flush()) {
-            retire(); // with a full disk, a server cannot lead
+            retire(); // a server with a full disk cannot lead
             return;
         }
         commit();
@@ -108,7 +105,7 @@ final class Leadership {
         }
         server.reads.handToLeadership(reads);
         reads.flush();
-        // Who hands over writes no next entry, and may be gone before its successor has a majority.
+        // During a transfer the leader appends no further entry, and may be gone before its successor has a quorum.
         long urgent = handsOver()
                 ? Long.MAX_VALUE
                 : Math.max(awaited, Math.max(noOpIndex, server.configurations.newestIndex()));
@@ -122,11 +119,11 @@ final class Leadership {
         }
         transfer();
         if (!server.selfVotes() && server.commitIndex >= server.configurations.newestIndex()) {
-            retire(); // a removed leader leads until its removal is committed (thesis 4.2.2)
+            retire(); // a removed leader continues until its removal is committed (thesis 4.2.2)
         }
     }
 
-    /** Steps down. If another voter has the whole log, it takes over at once. */
+    /** Steps down. If another voter is fully caught up, tells it to campaign immediately. */
     private void retire() {
         FollowerProgress successor = mostAdvanced();
         if (successor != null && successor.match == server.storage.lastIndex()) {
@@ -143,15 +140,18 @@ final class Leadership {
     }
 
     /**
-     * The cluster time skips the stall, and the next no-op adds it to the calendar. That must precede all new proposals,
-     * or the stall would be taken from their delays and times to live.
+     * Makes cluster time skip the stall; the next no-op adds the gap to the wall clock. That no-op must precede all new
+     * proposals, or the stall would be deducted from their delays and TTLs.
      */
     void resumeAfterStall() {
         server.time.anchor(server.now);
         beginAgain();
     }
 
-    /** A sole voter needs no election for a new no-op, only disk space. Until it has that, it still serves reads. */
+    /**
+     * Steps down, unless this is the sole voter, which needs only disk space for a new no-op, not an election. It keeps
+     * serving reads while it waits for space.
+     */
     private void beginAgain() {
         if (!server.selfVotes() || server.majority() > 1) {
             server.stepDown();
@@ -169,7 +169,7 @@ final class Leadership {
         }
     }
 
-    /** Whether too few others were heard lately. */
+    /** Whether too few voters have responded recently (CheckQuorum). */
     private boolean misses() {
         return server.rules.stepsDownWhenAlone()
                 && votersHeardWithin(server.options.quorumTimeout().toNanos(), server.configuration(), false)
@@ -177,10 +177,10 @@ final class Leadership {
     }
 
     /**
-     * Number of voters in {@code configuration}, this server included, that sent a message within this time. A voter
-     * whose connection broke has to reconnect within two heartbeat intervals.
+     * Returns the number of voters in {@code configuration}, including this server, that have been heard from within
+     * the given time. A disconnected voter must reconnect within two heartbeat intervals.
      *
-     * @param inThisTerm false if the beginning of the term counts as a message of each voter
+     * @param inThisTerm false to count the start of the term as contact with every voter
      */
     int votersHeardWithin(long nanos, @Nullable Configuration configuration, boolean inThisTerm) {
         int heard = 0;
@@ -199,7 +199,7 @@ final class Leadership {
         return heard;
     }
 
-    /** Sends heartbeats, and returns the number of their round. */
+    /** Broadcasts a heartbeat and returns its round number. */
     long heartbeat() {
         round++;
         beatAt = server.now + server.options.heartbeatInterval().toNanos();
@@ -215,16 +215,16 @@ final class Leadership {
         f.commitSent = server.commitIndex;
     }
 
-    /** Sends the commit index to all that do not have it. */
+    /** Sends the commit index to every follower that does not have it yet. */
     void sendCommit() {
         followers.values().forEach(f -> sendCommit(f, Long.MAX_VALUE));
     }
 
     /**
-     * Sends the commit index, if no entries had it, because callers on the follower wait until it applies their entries. Round 0
-     * needs no answer.
+     * Sends the commit index unless an append already carried it, because callers on the follower wait for their
+     * entries to be applied. Round 0 needs no response.
      *
-     * @param awaited later entries are no reason for a message
+     * @param awaited the commit of entries beyond this index does not warrant a message
      */
     private void sendCommit(FollowerProgress f, long awaited) {
         if (f.commitSent < Math.min(server.commitIndex, awaited)) {
@@ -240,7 +240,9 @@ final class Leadership {
         return answered >= server.majority();
     }
 
-    /** Commits the entries that a majority has on disk, if the last of them is of this term (paper, 5.3 and 5.4.2). */
+    /**
+     * Commits the entries that are durable on a quorum, if the last of them is from this term (paper, 5.3 and 5.4.2).
+     */
     private void commit() {
         long index = majorityHas(
                 server.rules.selfCountsOnlyWhenDurable() ? server.storage.durableIndex() : server.storage.lastIndex());
@@ -256,7 +258,8 @@ final class Leadership {
     }
 
     /**
-     * The last index that a majority has, if this server has the log up to {@code own}; 0 if too few voters are known.
+     * Returns the highest index replicated on a quorum, given that this server has the log up to {@code localIndex}; 0
+     * if too few voters are known.
      */
     private long majorityHas(long own) {
         int majority = server.majority();
@@ -329,7 +332,7 @@ final class Leadership {
         }
     }
 
-    /** Whether a removed server has received its removal, or was silent for too long. */
+    /** Whether a removed server has learned of its removal or has been unresponsive for too long. */
     private boolean dismissed(FollowerProgress f) {
         boolean told = f.match >= f.removedBy && f.commitSent >= f.removedBy;
         return told || server.now - f.heardAt > server.options.quorumTimeout().toNanos();

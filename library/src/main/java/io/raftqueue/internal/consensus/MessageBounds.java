@@ -6,8 +6,8 @@ import io.raftqueue.internal.consensus.RaftMessage.PreVoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 
 /**
- * Checks the numbers in a message. Terms, indexes and times only grow, and servers adopt them from each other. If one
- * were near the end of its range, no larger one would exist, and the cluster could never elect a leader again.
+ * Range-checks the numbers in a message. Terms, indexes and times only increase, and servers adopt them from each
+ * other. A value near the end of its range would leave no larger one, and the cluster could never elect a leader again.
  */
 final class MessageBounds {
     /** Each election raises the term by one, so no server is ever this far behind. */
@@ -15,7 +15,7 @@ final class MessageBounds {
     /** 139 years, in milliseconds of cluster time. */
     static final long MAX_TIME_AHEAD = 1L << 42;
 
-    /** Limit for indexes, and for the first term of an empty server, which has no term to compare it with. */
+    /** The upper bound for indexes, and for the first term of an empty server, which has no term to compare with. */
     private static final long HIGHEST = 1L << 62;
 
     private final Server server;
@@ -32,7 +32,7 @@ final class MessageBounds {
         } else if (m instanceof Heartbeat h) {
             return allowsTime(h.time());
         } else if (m instanceof PreVoteRequest r) {
-            return r.lastTerm() < r.term(); // a candidate asks for a newer term than that of its log
+            return r.lastTerm() < r.term(); // a candidate's term is newer than the last term in its log
         } else if (m instanceof VoteRequest r) {
             return r.lastTerm() < r.term();
         }
@@ -45,7 +45,7 @@ final class MessageBounds {
                 : term >= 0 && term - server.term() <= MAX_TERMS_AHEAD;
     }
 
-    /** Whether terms never decrease, and none is newer than the leader's. */
+    /** Whether the entries' terms never decrease and none exceeds the leader's. */
     private boolean allowsEntries(AppendRequest r) {
         boolean allowed = r.prevIndex() >= 0 && r.prevIndex() < HIGHEST && r.prevTerm() >= 0 && allowsTime(r.time());
         long term = r.prevTerm();

@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The proposals of a leader. One append writes all of them, before any is sent to followers (paper, 5.3). */
+/** Buffers a leader's proposals. They are written in one append before any is sent to followers (paper, 5.3). */
 final class Proposals {
     private record Size(long index, int bytes) {}
 
@@ -33,7 +33,7 @@ final class Proposals {
         return !buffer.isEmpty();
     }
 
-    /** Appends all proposals. Returns false, and appends none, if the disk has no room. */
+    /** Appends all buffered proposals. Returns false, and appends none, if the disk is full. */
     boolean flush() {
         if (buffer.isEmpty()) {
             return true;

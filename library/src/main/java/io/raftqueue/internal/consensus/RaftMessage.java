@@ -2,34 +2,34 @@ package io.raftqueue.internal.consensus;
 
 import java.util.List;
 
-/** The messages between servers. Each one may be lost, repeated, delayed or reordered without harm. */
+/** The messages between servers. Any of them may safely be lost, duplicated, delayed or reordered. */
 public sealed interface RaftMessage {
-    /** The term of the sender; in a {@link PreVoteRequest}, the term of the election that it would start. */
+    /** Returns the sender's term; for a {@link PreVoteRequest}, the term in which it would campaign. */
     long term();
 
     /** Asks whether the receiver would vote for the sender. Does not raise the term (thesis 9.6). */
     record PreVoteRequest(long term, long lastIndex, long lastTerm) implements RaftMessage {}
 
     /**
-     * Answers a {@link PreVoteRequest}. The voter does not store this answer, and is not bound by it.
+     * The response to a {@link PreVoteRequest}. It is not persisted and does not bind the voter.
      *
-     * @param campaignTerm the term of the request; {@code term} is that of the voter
+     * @param campaignTerm the term of the request; {@code term} is the voter's term
      */
     record PreVoteResponse(long term, long campaignTerm, boolean granted) implements RaftMessage {}
 
     /**
-     * Asks for a vote in the sender's term (paper, 5.2).
+     * RequestVote (paper, 5.2).
      *
-     * @param transfer whether the leader asked for this election: then servers vote although there is a live leader
+     * @param transfer whether this election is a leadership transfer, in which case servers vote despite a live leader
      */
     record VoteRequest(long term, long lastIndex, long lastTerm, boolean transfer) implements RaftMessage {}
 
     record VoteResponse(long term, boolean granted) implements RaftMessage {}
 
     /**
-     * Sends entries, or asks whether the logs match (paper, 5.3).
+     * AppendEntries (paper, 5.3): replicates entries, or probes whether the logs match.
      *
-     * @param entries consecutive, from prevIndex+1; empty in a probe
+     * @param entries consecutive, starting at prevIndex+1; empty in a probe
      */
     record AppendRequest(long term, long prevIndex, long prevTerm, long commitIndex, long time, List<Entry> entries)
             implements RaftMessage {
@@ -39,25 +39,25 @@ public sealed interface RaftMessage {
     }
 
     /**
-     * Answers an {@link AppendRequest}.
+     * The successful response to an {@link AppendRequest}.
      *
-     * @param verified up to this index, the follower's log is known to equal the leader's
-     * @param durable up to this index, it is also on the follower's disk: only this counts for commits
+     * @param verified the index up to which the follower's log is known to match the leader's
+     * @param durable the index up to which it is also on the follower's disk; only this counts towards commits
      */
     record AppendResponse(long term, long verified, long durable) implements RaftMessage {}
 
     /**
-     * The logs differ at {@code prevIndex}.
+     * Rejects an {@link AppendRequest} because the logs differ at {@code prevIndex}.
      *
-     * @param hintIndex the largest index at which they may be equal, by their terms (paper, end of 5.3)
+     * @param hintIndex the highest index at which they may match, judging by terms (paper, end of 5.3)
      * @param hintTerm the follower's term at {@code hintIndex}
      */
     record AppendRefused(long term, long prevIndex, long hintIndex, long hintTerm) implements RaftMessage {}
 
     /**
-     * Tells followers that the leader is alive, and the commit index.
+     * Asserts leadership and carries the commit index.
      *
-     * @param round number of the heartbeat within the term; answers to it confirm leadership for reads (thesis 6.4)
+     * @param round the heartbeat's number within the term; responses to it confirm leadership for reads (thesis 6.4)
      */
     record Heartbeat(long term, long round, long commitIndex, long time) implements RaftMessage {}
 
@@ -66,7 +66,7 @@ public sealed interface RaftMessage {
     /** Asks the receiver to start an election at once, for a leadership transfer (thesis 3.10). */
     record TimeoutNow(long term) implements RaftMessage {}
 
-    /** A follower asks for a read index. {@code readId} is unique, also after restarts. */
+    /** A follower's request for a read index. {@code readId} is unique, even across restarts. */
     record ReadRequest(long term, long readId) implements RaftMessage {}
 
     /** The read index: everything that was acknowledged before the request is at or below it. */

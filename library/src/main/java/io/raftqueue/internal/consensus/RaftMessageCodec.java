@@ -80,7 +80,7 @@ public final class RaftMessageCodec {
 
     private RaftMessageCodec() {}
 
-    /** The envelope as bytes. */
+    /** Encodes an envelope. */
     public static byte[] encode(Envelope envelope) {
         RaftMessage m = envelope.message();
         WireWriter out = new WireWriter(size(envelope));
@@ -123,7 +123,10 @@ public final class RaftMessageCodec {
         return new Envelope(cluster, from, to, message);
     }
 
-    /** The size for messages with entries, so that a large buffer need not grow; enough for all others. */
+    /**
+     * Returns the size of a message with entries, so that a large buffer never has to grow, and an upper bound for all
+     * others.
+     */
     private static int size(Envelope envelope) {
         int size = (envelope.clusterId() == null ? 0 : 16) + 79;
         if (envelope.message() instanceof AppendRequest a) {

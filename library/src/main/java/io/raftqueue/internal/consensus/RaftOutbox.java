@@ -2,14 +2,16 @@ package io.raftqueue.internal.consensus;
 
 import org.jspecify.annotations.Nullable;
 
-/** Sends messages. It may lose, repeat and reorder them, but must not block or call {@link Consensus}. */
+/**
+ * The outgoing transport. It may lose, duplicate and reorder messages, but must not block or call {@link Consensus}.
+ */
 public interface RaftOutbox {
     /**
      * Sends a message.
      *
-     * @param envelope for the server {@code envelope.to()}
-     * @param member the receiver in the newest configuration; null if it is no member, and the answer goes to the
-     *     address of its last message
+     * @param envelope addressed to {@code envelope.to()}
+     * @param member the recipient in the newest configuration; null for a non-member, in which case the response goes
+     *     to the address its last message came from
      */
     void send(Envelope envelope, @Nullable Member member);
 }

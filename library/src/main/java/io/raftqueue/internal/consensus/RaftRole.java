@@ -3,8 +3,8 @@ package io.raftqueue.internal.consensus;
 /** The role of a server in its current term (paper, figure 4; pre-candidate: thesis 9.6; learner: thesis 4.2.1). */
 public enum RaftRole {
     /**
-     * No voter in the newest configuration of its log: it receives entries, and starts no elections. A removed voter
-     * stays a follower until it knows that its removal is committed (thesis 4.2.2).
+     * Not a voter in the newest configuration of its log: receives entries but never campaigns. A removed voter remains
+     * a follower until it knows that its removal is committed (thesis 4.2.2).
      */
     LEARNER,
     FOLLOWER,

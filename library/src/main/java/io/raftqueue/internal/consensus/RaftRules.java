@@ -1,8 +1,8 @@
 package io.raftqueue.internal.consensus;
 
 /**
- * Rules of Raft that tests can switch off one by one, to check that the simulation notices it. Outside of tests, all of
- * them hold.
+ * Raft rules that tests can disable individually, to check that the simulation detects the violation. All of them are
+ * enabled in production.
  */
 class RaftRules {
     /** A follower truncates its log at the first entry whose term differs (paper, figure 2, AppendEntries 3). */
@@ -11,34 +11,34 @@ class RaftRules {
     }
 
     /**
-     * A follower acknowledges and commits only entries that it compared with this term's leader (figure 2,
+     * A follower acknowledges and commits only entries that it has verified against this term's leader (figure 2,
      * AppendEntries 5).
      */
     boolean trustsOnlyVerified() {
         return true;
     }
 
-    /** The leader's copy of an entry counts only when it is on disk (thesis 10.2.1). */
+    /** The leader's copy of an entry counts only once it is durable (thesis 10.2.1). */
     boolean selfCountsOnlyWhenDurable() {
         return true;
     }
 
-    /** A follower acknowledges an entry only when it is on disk. */
+    /** A follower acknowledges an entry only once it is durable. */
     boolean followersAckOnlyDurable() {
         return true;
     }
 
-    /** Only entries of the current term are committed by counting (paper, 5.4.2). */
+    /** Only entries of the current term are committed by counting replicas (paper, 5.4.2). */
     boolean commitsOnlyCurrentTerm() {
         return true;
     }
 
-    /** A leader answers no read before its term's no-op is committed (paper, 8). */
+    /** A leader serves no read before its term's no-op is committed (paper, 8). */
     boolean readsWaitForNoOp() {
         return true;
     }
 
-    /** A read is confirmed by a heartbeat round begun after it came (thesis 6.4). */
+    /** A read is confirmed by a heartbeat round that started after it arrived (thesis 6.4). */
     boolean readsNeedRound() {
         return true;
     }
@@ -58,12 +58,12 @@ class RaftRules {
         return true;
     }
 
-    /** A server with a live leader votes for no other (thesis 4.2.3). */
+    /** Leader stickiness: a server with a live leader grants no votes (thesis 4.2.3). */
     boolean sticksToLiveLeader() {
         return true;
     }
 
-    /** The newest configuration in the log is in force, committed or not (thesis 4.1). */
+    /** The newest configuration in the log takes effect whether or not it is committed (thesis 4.1). */
     boolean newestConfigurationCounts() {
         return true;
     }
@@ -80,7 +80,7 @@ class RaftRules {
         return true;
     }
 
-    /** Learners do not count for a majority. */
+    /** Learners do not count towards a quorum. */
     boolean countsOnlyVoters() {
         return true;
     }
@@ -95,12 +95,12 @@ class RaftRules {
         return true;
     }
 
-    /** The leader of an old term is told the newer one, so that it steps down (paper, 5.1). */
+    /** A stale leader is sent the newer term, so that it steps down (paper, 5.1). */
     boolean answersStaleTerms() {
         return true;
     }
 
-    /** A leader without contact to a majority steps down (thesis 6.2). */
+    /** CheckQuorum: a leader without contact with a quorum steps down (thesis 6.2). */
     boolean stepsDownWhenAlone() {
         return true;
     }
@@ -110,12 +110,12 @@ class RaftRules {
         return true;
     }
 
-    /** The configuration in an installed snapshot is in force at once. */
+    /** The configuration in an installed snapshot takes effect immediately. */
     boolean adoptsSnapshotConfiguration() {
         return true;
     }
 
-    /** A timer sends lost entries again, also under load. */
+    /** Lost entries are resent on a timer, even under load. */
     boolean resendsByTimer() {
         return true;
     }

@@ -6,39 +6,42 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of the consensus. Only the thread that owns the consensus calls it. A storage that throws has failed for
- * good: the node stops before it sends anything that depends on the lost write.
+ * Persistent storage for the Raft log, term and vote. Called only on the thread that owns the consensus module. Any
+ * exception is fatal: the node stops before it sends anything that depends on the lost write.
  */
 public interface RaftStorage {
-    /** Index of the first entry; lastIndex()+1 when there is none. */
+    /** Returns the index of the first entry, or lastIndex()+1 if the log is empty. */
     long firstIndex();
 
-    /** Index of the last entry, which may not be durable yet; the snapshot's index when there is none. */
+    /**
+     * Returns the index of the last entry, which may not be durable yet, or the snapshot's index if the log is empty.
+     */
     long lastIndex();
 
-    /** Index of the last entry that is surely on disk. Never above lastIndex(); decreases with truncateFrom. */
+    /** Returns the index of the last entry known to be on disk. Never exceeds lastIndex(); truncateFrom lowers it. */
     long durableIndex();
 
-    /** Last index in the newest published snapshot; 0 when there is none. */
+    /** Returns the last index in the newest published snapshot, or 0 if there is none. */
     long snapshotIndex();
 
-    /** Term of the entry at {@link #snapshotIndex()}; 0 when there is no snapshot. */
+    /** Returns the term of the entry at {@link #snapshotIndex()}, or 0 if there is no snapshot. */
     long snapshotTerm();
 
     /**
-     * Term of the entry. At the snapshot's index it is the snapshot's term, at 0 it is 0, and without an entry it is
-     * -1.
+     * Returns the term of an entry: the snapshot's term at the snapshot's index, 0 at index 0, and -1 if there is no
+     * such entry.
      */
     long termAt(long index);
 
     /**
-     * The entries {@code from} to {@code to}, inclusive: at least one, then as many as fit into {@code maxBytes} of
-     * payload.
+     * Returns the entries {@code from} to {@code to}, inclusive: at least one, then as many as fit in {@code maxBytes}
+     * of payload.
      */
     List<Entry> entries(long from, long to, int maxBytes);
 
     /**
-     * The internal entries among {@code from} to {@code to}, inclusive. Storages may override this to read only these.
+     * Returns the internal entries between {@code from} and {@code to}, inclusive. Implementations may override this to
+     * avoid reading the others.
      */
     default List<Entry> internalEntries(long from, long to) {
         List<Entry> internal = new ArrayList<>();
@@ -58,17 +61,18 @@ public interface RaftStorage {
     void append(List<Entry> entries);
 
     /**
-     * Whether {@code bytes} more of payload can be appended. A full disk is no failure: until there is room again, a
-     * leader refuses proposals, and a follower does not answer entries.
+     * Whether {@code bytes} more payload can be appended. A full disk is not a failure: until space is freed, a leader
+     * rejects proposals and a follower does not respond to appends.
      */
     default boolean roomFor(long bytes) {
         return true;
     }
 
     /**
-     * Appends if there is room. {@link #roomFor} is no guarantee, because others write to the same disk.
+     * Appends if there is disk space. {@link #hasSpaceFor} is no guarantee, because other processes write to the same
+     * disk.
      *
-     * @return false if there was no room, and nothing was written
+     * @return false if the disk was full and nothing was written
      */
     default boolean tryAppend(List<Entry> entries) {
         append(entries);
@@ -83,6 +87,6 @@ public interface RaftStorage {
     @Nullable
     UUID votedFor();
 
-    /** Stores term and vote, durable when this returns. The term never decreases. */
+    /** Durably stores the term and vote before returning. The term never decreases. */
     void saveTermAndVote(long term, @Nullable UUID votedFor);
 }

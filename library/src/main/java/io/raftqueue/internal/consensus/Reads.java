@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The open reads of this server's callers. A leader answers them itself. Other servers send one request to the leader
- * for all reads of a batch of inputs, and repeat it until a leader answers.
+ * The pending reads of this server's callers. A leader serves them itself. Any other server sends the leader one
+ * request for all reads in a batch of inputs, and retries until a leader responds.
  */
 final class Reads {
     private record Asked(List<Long> ids, long at) {}
@@ -17,7 +17,7 @@ final class Reads {
     private final Server server;
     private List<Long> unsent = new ArrayList<>();
     private final Map<Long, Asked> asked = new LinkedHashMap<>();
-    /** Begins at a random number, so that answers to requests from before a restart do not match. */
+    /** Starts at a random value, so that responses to requests from before a restart do not match. */
     private long nextRequest;
 
     Reads(Server server) {

@@ -6,13 +6,12 @@ import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import java.util.List;
 
 /**
- * Sends entries to the followers (paper, 5.3; pipelining: thesis 10.2.1). Probes without entries first find an index at
- * which the logs agree. From there on, entries are sent without waiting for answers, up to a window in flight. A
- * follower that does not answer gets one small probe in each heartbeat interval, so a frozen member costs no memory and
- * delays nobody.
+ * Replicates entries to followers (paper, 5.3; pipelining: thesis 10.2.1). Empty probes first find an index at which
+ * the logs match. From there, entries are pipelined up to a window. An unresponsive follower gets one small probe per
+ * heartbeat interval, so a frozen member costs no memory and delays no one.
  */
 final class Replication {
-    /** A single refusal may be an old message that arrived late. */
+    /** The rejections needed to conclude that a follower lost entries: a single one may be a delayed old message. */
     private static final int REFUSALS = 3;
 
     private final Server server;
@@ -23,7 +22,7 @@ final class Replication {
         this.leadership = leadership;
     }
 
-    /** Sends what is due, if the window has room. */
+    /** Sends what is due, as far as the window allows. */
     void send(FollowerProgress f) {
         resendIfLost(f);
         if (f.state == State.PROBE && !f.probing) {
@@ -41,7 +40,7 @@ final class Replication {
         if (f.state == State.PROBE && f.probing && server.now - f.movedAt >= interval) {
             f.probing = false;
         } else if (f.state == State.REPLICATE && !f.idle() && server.now - f.movedAt >= 2 * interval) {
-            // Asks for the last entry that was sent: a slow follower will have it, and only one that lost it refuses.
+            // Probe for the last entry sent: a slow follower will have it, and only one that lost it rejects the probe.
             f.probe(f.next);
         }
     }
@@ -86,8 +85,8 @@ final class Replication {
     void onAnswer(FollowerProgress f, long verified, long durable, boolean toAppend) {
         long last = server.storage.lastIndex();
         if (verified > last && !f.probing) {
-            // No follower can have verified more than its leader has, unless a directory was replaced by an older copy.
-            // So it has to compare the newest entry.
+            // A follower cannot have verified more than its leader has, unless a data directory was restored from an
+            // older copy. Make it verify the newest entry.
             f.probe(last + 1);
             return;
         }
@@ -103,7 +102,7 @@ final class Replication {
         if (current && r.prevIndex() <= f.match && ++f.refusals >= REFUSALS) {
             server.listener.acknowledgedIsGone(f.member, f.match);
         }
-        // A follower refuses all that comes after a gap. If the repair is lost too, resendIfLost finds that out.
+        // A follower rejects everything after a gap. If the retransmission is lost too, resendIfLost detects that.
         boolean late = f.state == State.REPLICATE && !f.receives;
         if (!current || late || r.prevIndex() <= f.match) {
             return;
@@ -119,7 +118,7 @@ final class Replication {
         }
     }
 
-    /** Waits a heartbeat interval, so that a failing transfer does not begin again at once. */
+    /** Backs off for a heartbeat interval, so that a failing transfer is not retried immediately. */
     void snapshotFailed(FollowerProgress f) {
         if (f.state == State.SNAPSHOT) {
             f.probe(f.next);

@@ -4,7 +4,7 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The state of one server, and its changes of term, role and configuration. */
+/** The state of one server, and its term, role and configuration transitions. */
 final class Server {
     final ConsensusOptions options;
     final UUID self;
@@ -29,7 +29,7 @@ final class Server {
     UUID leader;
     /** When the leader's last message arrived, if there is a leader. */
     long leaderHeardAt;
-    /** Not null if and only if this server leads. */
+    /** Non-null if and only if this server is the leader. */
     @Nullable
     Leadership leadership;
 
@@ -54,7 +54,7 @@ final class Server {
         this.inbox = new Inbox(this);
     }
 
-    /** A new server with the same parts, not yet started. */
+    /** Returns a new, unstarted server with the same dependencies. */
     Server anew() {
         return new Server(options, self, storage, outbox, listener, random, rules);
     }
@@ -63,7 +63,7 @@ final class Server {
         return storage.term();
     }
 
-    /** The configuration in force: the newest in the log, committed or not (thesis 4.1). */
+    /** Returns the configuration in effect: the newest in the log, committed or not (thesis 4.1). */
     @Nullable
     Configuration configuration() {
         return rules.newestConfigurationCounts()
@@ -93,9 +93,8 @@ final class Server {
     }
 
     /**
-     * Whether this server starts elections. Voters do, and removed voters until they know that their removal is
-     * committed: before that, this may be the only server with that entry, so nobody else can be elected (thesis
-     * 4.2.2).
+     * Whether this server may campaign. Voters may, and so may removed voters until they know that their removal is
+     * committed: until then this may be the only server with that entry, so no other could be elected (thesis 4.2.2).
      */
     private boolean campaigns() {
         if (selfVotes()) {
@@ -113,20 +112,20 @@ final class Server {
         outbox.send(new Envelope(clusterId(), self, to, message), c == null ? null : c.member(to));
     }
 
-    /** Whether that server is a member in the newest configuration or in the one before it. */
+    /** Whether the server is a member of the newest configuration or the previous one. */
     boolean knows(UUID server) {
         Configuration now = configurations.newest();
         Configuration before = configurations.beforeNewest();
         return now == null || now.member(server) != null || (before != null && before.member(server) != null);
     }
 
-    /** The current time plus a random duration between the two. */
+    /** Returns the current time plus a random duration within the bounds. */
     long randomDeadline(long minNanos, long maxNanos) {
         return now + minNanos + random.nextLong(Math.max(1, maxNanos - minNanos));
     }
 
     /**
-     * Enters a newer term (paper, 5.1). Term and vote are on disk when this returns, before any message depends on
+     * Enters a newer term (paper, 5.1). The term and vote are durable when this returns, before any message depends on
      * them.
      */
     void advanceTerm(long term, @Nullable UUID vote) {
@@ -136,13 +135,11 @@ final class Server {
         setLeader(null);
     }
 
-    /**
-     * Handles a sign of life of this term's leader (paper, 5.2): ends an election of this server, and restarts its
-     * timeout.
-     */
+    /** Handles contact from this term's leader (paper, 5.2): abandons any campaign and resets the election timer. */
     void follow(UUID from) {
         if (leader != null && !leader.equals(from) && !knows(leader) && storage.termAt(storage.lastIndex()) < term()) {
-            // The earlier leader was no member, and none of its entries are in this log. So it was not the real one.
+            // The earlier sender was not a member and none of its entries are in this log, so it was not the real
+            // leader.
             followerLog.termBegins();
             setLeader(null);
         }
@@ -158,7 +155,7 @@ final class Server {
         setLeader(from);
     }
 
-    /** Whether there is a live leader, or this server is one. Then it votes for no other (thesis 4.2.3, 6.2). */
+    /** Whether this server has a live leader or is the leader. If so, it grants no votes (thesis 4.2.3, 6.2). */
     boolean hearsLeader() {
         return role == RaftRole.LEADER
                 || (leader != null
@@ -207,7 +204,7 @@ final class Server {
         setLeader(null);
     }
 
-    /** Call it after each append, in any role: a new configuration is in force at once. */
+    /** Must be called after every append, in any role, because a new configuration takes effect immediately. */
     void appended(Iterable<Entry> entries) {
         for (Entry e : entries) {
             time.newest(e.term(), e.time());
@@ -295,8 +292,8 @@ final class Server {
     }
 
     /**
-     * A snapshot was installed (paper, section 7). A newer one replaces log and configuration; one of the own state
-     * only shortens the log.
+     * Handles an installed snapshot (paper, section 7). One ahead of the commit index replaces the log and
+     * configuration; a local one only compacts the log.
      */
     void snapshotInstalled(SnapshotPoint s) {
         boolean own = s.index() <= commitIndex;

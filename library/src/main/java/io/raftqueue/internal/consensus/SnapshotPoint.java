@@ -1,8 +1,8 @@
 package io.raftqueue.internal.consensus;
 
 /**
- * The last entry that a snapshot includes, and the newest configuration at that entry (paper, section 7).
+ * Snapshot metadata: the last included entry, and the configuration at that entry (paper, section 7).
  *
- * @param time cluster time of the entry at {@code index}
+ * @param time the cluster time of the entry at {@code index}
  */
 public record SnapshotPoint(long index, long term, long time, Configuration configuration) {}

@@ -4,7 +4,9 @@ package io.raftqueue.internal.consensus;
 final class TermSearch {
     private TermSearch() {}
 
-    /** The largest index in floor..from whose term is at most {@code term}; {@code floor} when there is none. */
+    /**
+     * Returns the highest index in floor..from whose term is at most {@code term}, or {@code floor} if there is none.
+     */
     static long lastAtMost(RaftStorage storage, long from, long term, long floor) {
         long low = floor;
         long high = Math.max(floor, from);

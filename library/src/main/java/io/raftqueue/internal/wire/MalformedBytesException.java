@@ -2,7 +2,7 @@ package io.raftqueue.internal.wire;
 
 import org.jspecify.annotations.Nullable;
 
-/** This release cannot read these bytes. If they were committed, the node must stop. */
+/** Thrown when this release cannot decode some bytes. If they were committed, the node must stop. */
 public final class MalformedBytesException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
@@ -13,7 +13,7 @@ public final class MalformedBytesException extends IllegalArgumentException {
         this.offset = offset;
     }
 
-    /** Where reading stopped, counted from the start of the bytes given. */
+    /** Returns the offset at which decoding failed, from the start of the input. */
     public int offset() {
         return offset;
     }

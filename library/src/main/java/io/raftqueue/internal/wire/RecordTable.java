@@ -6,10 +6,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Says how each type of record is written and read, one row for each. The tag in the bytes is the number of the row,
- * from 1: so add new rows at the end, and never move or remove one.
+ * A table of encoders and decoders, one row per record type. A record's tag is its one-based row number, so add new
+ * rows at the end, and never move or remove one.
  *
- * @param <T> the common type of the records
+ * @param <T> the common supertype of the records
  */
 public final class RecordTable<T> {
     private record Row<T>(Class<?> type, BiConsumer<T, WireWriter> writer, Function<WireReader, ? extends T> reader) {}
@@ -28,7 +28,7 @@ public final class RecordTable<T> {
                 return i + 1;
             }
         }
-        throw new IllegalArgumentException("no bytes are known for " + value);
+        throw new IllegalArgumentException("no encoder is registered for " + value);
     }
 
     public void write(int tag, T value, WireWriter out) {

@@ -8,8 +8,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link WireWriter} wrote, strictly: each value has one encoding, and no length is trusted before the bytes
- * are there. Everything else ends in a {@link MalformedBytesException}.
+ * Strictly decodes the output of {@link WireWriter}: every value has one canonical encoding, and lengths are checked
+ * against the available bytes. Any other input causes a {@link MalformedBytesException}.
  */
 public final class WireReader {
     private final String what;
@@ -17,7 +17,7 @@ public final class WireReader {
     private int position;
     private int limit;
 
-    /** Reads all of {@code bytes}, which the exception will call {@code what}. */
+    /** Creates a reader of all of {@code bytes}. Exceptions refer to the input as {@code formatName}. */
     public WireReader(String what, byte[] bytes) {
         this(what, bytes, 0, bytes.length);
     }
@@ -33,7 +33,7 @@ public final class WireReader {
         return malformed(why, null);
     }
 
-    /** The bytes were read but are no valid value; {@code cause} says why. */
+    /** Returns an exception for bytes that decoded to an invalid value, as described by {@code cause}. */
     public MalformedBytesException malformed(IllegalArgumentException cause) {
         return cause instanceof MalformedBytesException itself
                 ? itself
@@ -57,7 +57,7 @@ public final class WireReader {
         limit = newLimit;
     }
 
-    /** Call this at the end: it throws if bytes are left. */
+    /** Throws if any bytes remain. Call it after reading the last value. */
     public void end() {
         if (position != limit) {
             throw malformed(remaining() + " bytes after the end");
@@ -72,7 +72,7 @@ public final class WireReader {
     public boolean getFlag() {
         int value = getByte();
         if (value > 1) {
-            throw malformed("neither yes nor no: " + value);
+            throw malformed("invalid boolean: " + value);
         }
         return value == 1;
     }
@@ -120,7 +120,7 @@ public final class WireReader {
         }
     }
 
-    /** A varint from {@code min} to {@code max}, both not negative. */
+    /** Reads a varint between {@code min} and {@code max}, which must both be non-negative. */
     public long getVarint(long min, long max, String name) {
         long value = getVarint();
         if (value < min || value > max) {
@@ -137,7 +137,10 @@ public final class WireReader {
         return (int) getVarint(0, Integer.MAX_VALUE, name);
     }
 
-    /** A count of values of at least {@code bytesEach} bytes, no more than the remaining bytes can hold. */
+    /**
+     * Reads an element count, bounded by how many elements of at least {@code bytesEach} bytes fit in the remaining
+     * input.
+     */
     public int getCount(int min, int max, int bytesEach, String name) {
         return (int) getVarint(min, Math.max(min, Math.min(max, remaining() / bytesEach)), name);
     }
@@ -151,12 +154,12 @@ public final class WireReader {
         return text((int) getVarint(0, maxBytes, "length of " + name), name);
     }
 
-    /** A string after its length in two bytes. */
+    /** Reads a string with a two-byte length prefix. */
     public String getShortString(String name) {
         return text(getShort(), name);
     }
 
-    /** Bytes after their length, as a varint. */
+    /** Reads bytes with a varint length prefix. */
     public byte[] getBytes(String name) {
         return getBytes((int) getVarint(0, remaining(), "length of " + name));
     }
@@ -170,7 +173,7 @@ public final class WireReader {
         return getBytes(remaining());
     }
 
-    /** A length in four bytes; so many bytes must follow. */
+    /** Reads a four-byte length, and checks that as many bytes remain. */
     public int getLength() {
         int length = getInt();
         if (length < 0 || length > remaining()) {
@@ -179,7 +182,7 @@ public final class WireReader {
         return length;
     }
 
-    /** A reader of the next {@code count} bytes, which this one skips. Nothing is copied. */
+    /** Returns a reader of the next {@code count} bytes, without copying, and skips them in this reader. */
     public WireReader slice(String name, int count) {
         skip(count);
         return new WireReader(name, bytes, position - count, position);
@@ -190,7 +193,7 @@ public final class WireReader {
         position += count;
     }
 
-    /** The four bytes at that position; does not change {@link #position()}. */
+    /** Returns the int at an absolute position, without changing {@link #position()}. */
     public int intAt(int at) {
         return (bytes[at] << 24)
                 | ((bytes[at + 1] & 0xFF) << 16)

@@ -7,15 +7,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes values into a growing array. Varints are LEB128 with the least significant group first; numbers of a fixed
- * width are big-endian; strings are UTF-8 after their length in bytes.
+ * Encodes values into a growing array. Varints are LEB128, fixed-width numbers are big-endian, and strings are UTF-8
+ * prefixed with their length in bytes.
  */
 public final class WireWriter {
     private static final int PIECE = 8 << 10;
 
-    /** Receives what was written, piece by piece. */
+    /** Receives the output in chunks. */
     public interface Pieces {
-        /** The first {@code count} bytes are next. The array is used again afterwards. */
+        /** Accepts the first {@code count} bytes as the next chunk. The array is reused afterwards. */
         void next(byte[] bytes, int count);
     }
 
@@ -33,7 +33,7 @@ public final class WireWriter {
         this.pieces = pieces;
     }
 
-    /** Lets {@code content} write something large, of which no more than a piece is in memory at a time. */
+    /** Streams the output of {@code content} to the sink, holding at most one chunk in memory. */
     public static void inPieces(Consumer<WireWriter> content, Pieces pieces) {
         WireWriter out = new WireWriter(PIECE, pieces);
         content.accept(out);
@@ -60,7 +60,7 @@ public final class WireWriter {
         return putByte(value ? 1 : 0);
     }
 
-    /** Two bytes, without a sign. */
+    /** Writes an unsigned 16-bit value. */
     public WireWriter putShort(int value) {
         if (value < 0 || value > 0xFFFF) {
             throw new IllegalArgumentException(value + " does not fit in 16 bits");
@@ -90,7 +90,7 @@ public final class WireWriter {
         return putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
     }
 
-    /** Any long; small unsigned values are short. */
+    /** Writes any long as a varint; small unsigned values are short. */
     public WireWriter putVarint(long value) {
         ensure(varintSize(value));
         long rest = value;
@@ -102,7 +102,7 @@ public final class WireWriter {
         return this;
     }
 
-    /** Any long; values near zero, negative ones too, are short. */
+    /** Writes any long as a zigzag varint; values near zero are short, including negative ones. */
     public WireWriter putSigned(long value) {
         return putVarint((value << 1) ^ (value >> 63));
     }
@@ -118,7 +118,7 @@ public final class WireWriter {
         return this;
     }
 
-    /** Writes a string after its length as a varint. */
+    /** Writes a string with a varint length prefix. */
     public WireWriter putString(String text) {
         int utf8 = utf8Size(text);
         putVarint(utf8);
@@ -132,13 +132,13 @@ public final class WireWriter {
         return this;
     }
 
-    /** Writes a string after its length in two bytes. */
+    /** Writes a string with a two-byte length prefix. */
     public WireWriter putShortString(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         return putShort(utf8.length).putBytes(utf8);
     }
 
-    /** Leaves room for bytes that are set later by {@link #setInt}. */
+    /** Reserves bytes to be filled in later by {@link #setInt}. */
     public void skip(int count) {
         ensure(count);
         size += count;
@@ -155,12 +155,12 @@ public final class WireWriter {
         return size;
     }
 
-    /** The written bytes. Do not use the writer after this. */
+    /** Returns the written bytes. Do not use the writer afterwards. */
     public byte[] toByteArray() {
         return size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
     }
 
-    /** The internal array, without a copy: valid up to {@link #size()}, until the next write. */
+    /** Returns the internal array without copying. It is valid up to {@link #size()}, until the next write. */
     public byte[] backing() {
         return bytes;
     }

@@ -1,14 +1,14 @@
 /**
- * Reading and writing bytes. {@code WireWriter} writes all formats on disk and between members, {@code WireReader}
- * reads them strictly: each value has one encoding, no length is trusted before the bytes are there, and everything
- * else ends in a {@code MalformedBytesException}. This package depends on no other one.
+ * Binary encoding and decoding. {@code WireWriter} writes all disk and network formats, and {@code WireReader} reads
+ * them strictly: every value has one canonical encoding, lengths are checked against the available bytes, and any other
+ * input causes a {@code MalformedBytesException}. This package depends on no other.
  *
- * <p>A writer or reader belongs to the thread that made it. Invariant: every later release writes and reads the same
- * bytes in the same way. Each package pins its own formats as golden bytes, and {@code FuzzRegressionTest} feeds
- * damaged ones to its reader.
+ * <p>Writers and readers are not thread-safe. Invariant: every later release writes and reads the same bytes in the
+ * same way. Each package pins its formats with golden files, and {@code FuzzRegressionTest} feeds corrupted input to
+ * its decoders.
  *
- * <p>The log's own files are not read here: a checksum covers each of them, so they are read from the
- * {@link java.nio.ByteBuffer} that the disk has filled.
+ * <p>The log's own files are not decoded here: they are checksummed, so they are read directly from the
+ * {@link java.nio.ByteBuffer} filled from disk.
  */
 @NullMarked
 package io.raftqueue.internal.wire;

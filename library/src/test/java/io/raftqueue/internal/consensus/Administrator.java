@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Adds, promotes, removes and wipes servers, never so that even a perfect Raft would have lost its majority for good. */
+/** Adds, promotes, removes and wipes servers, but never so that a correct Raft would lose its quorum permanently. */
 final class Administrator {
     private static final int MOST_SERVERS = 6;
     private final SimulatedCluster cluster;
@@ -32,9 +32,9 @@ final class Administrator {
             try {
                 long index = leader.consensus.changeConfiguration(next, random.nextInt(4) == 0, leader.now());
                 leader.dirty = true;
-                cluster.log(() -> leader.name() + " begins configuration " + index);
+                cluster.log(() -> leader.name() + " proposes configuration " + index);
             } catch (ConfigurationRefusedException e) {
-                cluster.log(() -> leader.name() + " refuses a change: " + e.reason());
+                cluster.log(() -> leader.name() + " rejects a change: " + e.reason());
             }
         }
     }
@@ -73,7 +73,10 @@ final class Administrator {
         return choices.isEmpty() ? null : choices.get(random.nextInt(choices.size()));
     }
 
-    /** One directory is lost, while everybody's newest configuration is the same, committed, and bears the loss. */
+    /**
+     * Wipes one data directory, but only if all servers have the same committed configuration and it tolerates the
+     * loss.
+     */
     private boolean wipe() {
         SimulatedServer victim = cluster.servers.get(random.nextInt(cluster.servers.size()));
         Configuration c = victim.up ? victim.consensus.configuration() : null;

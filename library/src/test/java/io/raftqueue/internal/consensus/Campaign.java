@@ -6,7 +6,10 @@ import java.util.Locale;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 
-/** Many schedules, one seed after the other. Run {@link #main} for long ones: schedules, first seed, voters. */
+/**
+ * Runs many schedules with consecutive seeds. For long runs use {@link #main}, with the arguments: schedules, first
+ * seed, voters.
+ */
 final class Campaign {
     int schedules;
     long steps;
@@ -39,7 +42,7 @@ final class Campaign {
         return c;
     }
 
-    /** Plays a seed again and tells what happened. */
+    /** Reruns a schedule and returns its trace. */
     static String replay(Schedule schedule) {
         schedule.cluster.tracing = true;
         Schedule.Outcome o = schedule.run();

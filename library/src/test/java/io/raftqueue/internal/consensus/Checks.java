@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** The invariants of Raft (paper, figure 3), looked at as things happen; what is broken becomes a verdict. */
+/** Checks Raft's invariants (paper, figure 3) as events occur, and records each violation. */
 final class Checks {
     private final SimulatedCluster cluster;
     private final Map<Long, UUID> leaderOfTerm = new HashMap<>();
-    /** What was committed anywhere: entry i at place i-1. */
+    /** The entries committed on any server; entry i is at position i-1. */
     final List<Entry> committed = new ArrayList<>();
 
-    /** In which term. */
+    /** The term in which each entry was committed. */
     private final List<Long> committedIn = new ArrayList<>();
 
     private long acknowledged;
@@ -36,7 +36,7 @@ final class Checks {
         }
     }
 
-    /** Election safety; leader completeness. */
+    /** Checks Election Safety and Leader Completeness. */
     void elected(SimulatedServer server, long term) {
         elections++;
         UUID other = leaderOfTerm.putIfAbsent(term, server.incarnation);
@@ -59,10 +59,10 @@ final class Checks {
         }
     }
 
-    /** State machine safety: at each index all servers commit the same entry. */
+    /** Checks State Machine Safety: all servers commit the same entry at each index. */
     void committed(SimulatedServer server, long upTo) {
         if (server.applied + 1 < server.storage.firstIndex()) {
-            wrong("state: " + server.name() + " stands at " + server.applied + ", but its log begins at "
+            wrong("state: " + server.name() + " has applied up to " + server.applied + ", but its log starts at "
                     + server.storage.firstIndex());
             return;
         }
@@ -79,8 +79,8 @@ final class Checks {
             } else if (i <= committed.size()) {
                 Entry first = committed.get((int) i - 1);
                 if (first.term() != e.term() || !Arrays.equals(first.payload(), e.payload())) {
-                    wrong("state machine safety: " + server.name() + " commits " + i + " of term " + e.term()
-                            + ", another committed it of term " + first.term());
+                    wrong("state machine safety: " + server.name() + " commits " + i + " with term " + e.term()
+                            + ", but another server committed it with term " + first.term());
                 }
             } else {
                 wrong("commit: " + server.name() + " commits " + i + " beyond " + committed.size());
@@ -91,7 +91,8 @@ final class Checks {
     void installed(SimulatedServer server, SnapshotPoint point) {
         if (point.index() > committed.size()
                 || committed.get((int) point.index() - 1).term() != point.term()) {
-            wrong("snapshot: " + server.name() + " installs " + point.index() + ", which was never committed so");
+            wrong("snapshot: " + server.name() + " installs " + point.index()
+                    + ", which does not match a committed entry");
         }
     }
 
@@ -110,10 +111,10 @@ final class Checks {
         readFloor.put(readId, acknowledged);
     }
 
-    /** Reads see all that was acknowledged before they were called. */
+    /** Checks that a read sees everything acknowledged before it was issued. */
     void readPromised(long readId, long index) {
         if (index < readFloor.getOrDefault(readId, 0L)) {
-            wrong("stale read: promised at " + index + ", but " + readFloor.get(readId)
+            wrong("stale read: read index " + index + ", but " + readFloor.get(readId)
                     + " was acknowledged before it was called");
         }
     }

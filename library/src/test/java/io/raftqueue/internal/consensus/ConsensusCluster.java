@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Ours, for the schedules that the engine is put through. */
+/** Adapts this consensus module to the schedules that are also run against jgroups-raft. */
 public final class ConsensusCluster implements EngineCluster {
     private record Write(int server, int start, long index, long term, long value) {}
 
@@ -21,7 +21,7 @@ public final class ConsensusCluster implements EngineCluster {
     private final long[] looked;
     private final int[] starts;
 
-    /** So many voters, all started. */
+    /** Creates and starts a cluster of {@code size} voters. */
     public ConsensusCluster(long seed, int size) {
         cluster = new SimulatedCluster(seed, new RaftRules(), SimulatedCluster.smallOptions());
         cluster.bootstrap(size);
@@ -108,7 +108,7 @@ public final class ConsensusCluster implements EngineCluster {
         byte[] command = SimulatedQueue.command(SimulatedQueue.SEND, (int) value, 1, value);
         long index = s.consensus.propose(command, s.now());
         if (index == 0) {
-            return; // it is handing leadership over; nothing was appended
+            return; // it is transferring leadership; nothing was appended
         }
         s.dirty = true;
         writes.add(new Write(i, starts[i], index, s.consensus.term(), value));
@@ -120,7 +120,7 @@ public final class ConsensusCluster implements EngineCluster {
         reads.add(new Read(i, starts[i], cluster.read(server(i)), called));
     }
 
-    /** What became of it since: applied, answered, elected. */
+    /** Records what the server has applied, responded to and won since the last call. */
     private void look(int i) {
         SimulatedServer s = server(i);
         if (!s.up) {

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Messages of the consensus, and its own entries in the log. */
+/** Fuzz targets for Raft messages and internal log entries. */
 public final class ConsensusFuzzTargets {
     private ConsensusFuzzTargets() {}
 

@@ -3,11 +3,11 @@ package io.raftqueue.internal.consensus;
 import io.raftqueue.stock.Proof;
 import java.util.List;
 
-/** The stories, for the table of the engine's defects. */
+/** Exposes the scenarios to the table of jgroups-raft defects. */
 public final class ConsensusProofs {
     private ConsensusProofs() {}
 
-    /** The stories of that row. */
+    /** Returns the scenarios for a row of that table. */
     public static List<Proof> of(String row) {
         return Story.all().stream()
                 .filter(story -> story.row().equals(row))

@@ -5,22 +5,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.consensus.ConfigurationRefusedException.Reason;
 import java.util.List;
 
-/** What counts as stored, full disks, cluster time and snapshots. */
+/** Scenarios for durability, full disks, cluster time and snapshots. */
 final class DurabilityStories {
     static final List<Story> ALL = List.of(
-            new Story("durable", "the leader's own copy counts only when it is on disk", r -> selfWhenDurable(r)),
-            new Story("durable", "a follower acknowledges only what is on its disk", r -> ackWhenDurable(r)),
-            new Story("room", "a follower without room takes nothing, and goes on when there is room", r -> full(r)),
-            new Story("room", "a follower is not full when a snapshot brought what it lacked", r -> fullUntil(r)),
+            new Story("durable", "the leader's own copy counts only once it is durable", r -> selfWhenDurable(r)),
+            new Story("durable", "a follower acknowledges only durable entries", r -> ackWhenDurable(r)),
             new Story(
-                    "room", "a leader without room hands over, appends nothing, and loses nothing", r -> fullLeader(r)),
+                    "room",
+                    "a follower with a full disk appends nothing, and resumes when space is freed",
+                    r -> full(r)),
             new Story(
-                    "room", "a change that found no room is not in force behind the next one", r -> changeUnwritten(r)),
-            new Story("time", "cluster time goes on over a failover and never back", r -> clusterTime(r)),
-            new Story("time", "what a leader slept does not end what others began", r -> sleptTime(r)),
+                    "room",
+                    "a follower no longer reports a full disk once a snapshot has caught it up",
+                    r -> fullUntil(r)),
+            new Story(
+                    "room",
+                    "a leader with a full disk transfers leadership, appends nothing, and loses nothing",
+                    r -> fullLeader(r)),
+            new Story(
+                    "room",
+                    "a configuration change rejected for lack of space does not take effect with the next" + " one",
+                    r -> changeUnwritten(r)),
+            new Story("time", "cluster time continues across a failover and never goes backwards", r -> clusterTime(r)),
+            new Story(
+                    "time",
+                    "time that passed while a leader was suspended does not expire newer leases",
+                    r -> sleptTime(r)),
             new Story(
                     "paper 7",
-                    "a follower behind the log gets a snapshot, and stale ones are ignored",
+                    "a follower behind the compacted log gets a snapshot, and stale snapshots are ignored",
                     r -> snapshot(r)));
 
     private DurabilityStories() {}
@@ -65,7 +78,7 @@ final class DurabilityStories {
         assertThat(a.consensus.commitIndex()).isEqualTo(x);
     }
 
-    /** The first server's cluster goes on while this one has no room. */
+    /** Keeps writing through the first server while this follower's disk is full. */
     private static void fill(SimulatedCluster c, SimulatedServer f) {
         f.storage.full = true;
         for (int i = 0; i < 20; i++) {
@@ -103,9 +116,9 @@ final class DurabilityStories {
         }
         c.network.drop(2, 0);
         c.network.ship(c.network.shipments.get(0), false);
-        c.deliverOne(2, 0); // its answer tells all, so the leader asks nothing more
+        c.deliverOne(2, 0); // its response shows that it is caught up, so the leader sends no more probes
         a.flush();
-        c.run(1000); // and nobody writes
+        c.run(1000); // with no further writes
         assertThat(c.installs).isEqualTo(1);
         assertThat(f.applied).isEqualTo(a.applied);
         assertThat(f.consensus.full()).as("full").isFalse();
@@ -125,7 +138,7 @@ final class DurabilityStories {
         assertThat(a.storage.lastIndex()).isEqualTo(last);
         SimulatedServer next =
                 c.servers.stream().filter(SimulatedServer::leads).findFirst().orElseThrow();
-        next.crash(); // the full one is one of two now, and cannot lead
+        next.crash(); // the server with the full disk is now one of two, and cannot lead
         c.run(10_000);
         assertThat(a.leads()).isFalse();
         a.storage.full = false;
@@ -134,7 +147,7 @@ final class DurabilityStories {
         assertThat(c.checks.verdicts).isEmpty();
     }
 
-    /** There is room for the entry, not for what waits to be written before it; a moment later there is for both. */
+    /** The configuration entry fits on disk, but the proposals buffered before it do not. A moment later both fit. */
     private static void changeUnwritten(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
@@ -181,7 +194,9 @@ final class DurabilityStories {
         c.now += 60_000 * SimulatedCluster.MILLI;
         c.elect(b);
         long second = b.storage.entry(c.propose(b)).time();
-        assertThat(second).as("goes on where the old leader was heard last").isBetween(heard, heard + 3000);
+        assertThat(second)
+                .as("continues from the last contact with the old leader")
+                .isBetween(heard, heard + 3000);
         c.settle();
         long last = 0;
         for (Entry e : b.storage.entries(1, b.storage.lastIndex(), 1 << 20)) {
@@ -198,9 +213,11 @@ final class DurabilityStories {
         c.propose(a);
         c.settle();
         c.isolate(a);
-        c.now += 60_000 * SimulatedCluster.MILLI; // nobody leads meanwhile, and a does not know
+        c.now += 60_000 * SimulatedCluster.MILLI; // there is no leader meanwhile, and a is unaware of that
         a.sampleClock();
-        assertThat(a.consensus.clusterTime()).as("stands still with its leader").isLessThan(20_000);
+        assertThat(a.consensus.clusterTime())
+                .as("stops while its leader stalls")
+                .isLessThan(20_000);
         c.elect(b);
         long begun = b.storage.entry(c.propose(b)).time();
         assertThat(begun).isLessThan(20_000);
@@ -236,7 +253,7 @@ final class DurabilityStories {
         c.network.ship(
                 new SimulatedNetwork.Shipment(a, a.incarnation, a.consensus.term(), f.incarnation, f.slot, stale),
                 false);
-        assertThat(f.applied).as("applied after a stale snapshot came").isEqualTo(a.applied);
+        assertThat(f.applied).as("applied index after a stale snapshot").isEqualTo(a.applied);
         c.propose(a);
         c.run(500);
         assertThat(f.applied).isEqualTo(a.applied);

@@ -7,40 +7,48 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.UUID;
 
-/** Rows E1 to E4, E6, E7, E9, E11 and E12 of the tables in jgroups-raft.md, and what else elections promise. */
+/**
+ * Scenarios for rows E1 to E4, E6, E7, E9, E11 and E12 of the tables in jgroups-raft.md, and for other election
+ * guarantees.
+ */
 final class ElectionStories {
     static final List<Story> ALL = List.of(
             new Story(
                     "E1",
-                    "who voted for a newer term acknowledges nothing to the old leader",
+                    "a server that voted in a newer term acknowledges nothing to the old leader",
                     r -> noAckToAnOldLeader(r)),
-            new Story("E1", "nobody is elected whose log lacks what the voter has", r -> logsAreCompared(r)),
-            new Story("E2", "an old leader is not taken for the leader of the new term", r -> oldLeaderOfANewTerm(r)),
+            new Story("E1", "a candidate whose log is behind the voter's is not elected", r -> logsAreCompared(r)),
+            new Story(
+                    "E2", "an old leader is not mistaken for the leader of the new term", r -> oldLeaderOfANewTerm(r)),
             new Story("E3", "votes of another term elect nobody", r -> votesOfAnotherTerm(r)),
-            new Story("E4", "a vote outlives a crash", r -> voteOutlivesACrash(r)),
+            new Story("E4", "a vote survives a crash", r -> voteOutlivesACrash(r)),
             new Story("E4", "one vote per term", r -> oneVote(r)),
-            new Story("E4", "the term never goes back, not by a cut, not by a snapshot", r -> termOnlyGrows(r)),
+            new Story("E4", "the term never decreases, even after a truncation or a snapshot", r -> termOnlyGrows(r)),
             new Story(
                     "E6",
-                    "a pre-vote waits for nobody: two of three elect, though messages are lost",
+                    "pre-vote needs only a quorum: two of three elect a leader despite message loss",
                     r -> preVoteWaitsForNobody(r)),
-            new Story("E6", "a server that was cut off does not depose a live leader", r -> noDisturbance(r)),
+            new Story("E6", "a partitioned server does not disrupt a live leader", r -> noDisturbance(r)),
             new Story(
                     "E7",
-                    "a leader of an old term is told so, and the server is not left behind",
+                    "a stale leader learns the newer term, and the server with that term catches up",
                     r -> oldLeaderIsTold(r)),
-            new Story("E9", "a leader cut off steps down, and others lead, within 5 s", r -> cutOffLeaderStepsDown(r)),
+            new Story(
+                    "E9", "a partitioned leader steps down and is replaced within 5 s", r -> cutOffLeaderStepsDown(r)),
             new Story("E11", "a learner without members never raises a term", r -> lonelyLearner(r)),
             new Story("E12", "messages of another cluster change nothing", r -> anotherCluster(r)),
-            new Story("thesis 3.10", "leadership is handed over at once", r -> transfer(r)),
+            new Story("thesis 3.10", "a leadership transfer is immediate", r -> transfer(r)),
             new Story(
                     "thesis 6.4",
-                    "a follower's read sees what was acknowledged, over a change of leader",
+                    "a follower read sees all acknowledged writes, across a leader change",
                     r -> reads(r)),
-            new Story("election", "a broken link to the leader starts an election within 100 ms", r -> brokenLink(r)),
-            new Story("election", "a leader whose followers are gone leaves within 0.5 s", r -> followersGone(r)),
-            new Story("election", "votes that wait for slow disks elect a leader", r -> slowVotes(r)),
-            new Story("election", "links that flap depose no leader", r -> flappingLinks(r)));
+            new Story(
+                    "election",
+                    "losing the connection to the leader starts an election within 100 ms",
+                    r -> brokenLink(r)),
+            new Story("election", "a leader that loses its followers steps down within 0.5 s", r -> followersGone(r)),
+            new Story("election", "votes delayed by slow disks still elect a leader", r -> slowVotes(r)),
+            new Story("election", "flapping connections do not depose a leader", r -> flappingLinks(r)));
 
     private ElectionStories() {}
 
@@ -62,7 +70,7 @@ final class ElectionStories {
         assertThat(a.consensus.commitIndex()).isLessThan(x);
     }
 
-    /** A vote comes after two fsyncs, the candidate's and the voter's, of 700 ms each. */
+    /** A vote arrives after two 700 ms fsyncs, the candidate's and the voter's. */
     private static void slowVotes(RaftRules rules) {
         record Late(long due, int to, Envelope vote) {}
         SimulatedCluster c = SimulatedCluster.of(3, rules);
@@ -174,7 +182,7 @@ final class ElectionStories {
         c.elect(c.server(2));
         c.network.healAll();
         long term = c.server(2).consensus.term();
-        c.run(1000); // cuts a's tail
+        c.run(1000); // truncates a's uncommitted tail
         assertThat(a.consensus.term()).isEqualTo(term);
         a.snapshot(0);
         a.crash();
@@ -185,7 +193,7 @@ final class ElectionStories {
     private static void preVoteWaitsForNobody(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         c.server(2).crash();
-        for (int lost = 0; lost < 3; lost++) { // the first questions and answers get lost
+        for (int lost = 0; lost < 3; lost++) { // the first requests and responses are lost
             c.advance(2500);
             c.network.drop(0, 1);
             c.network.drop(1, 0);
@@ -199,7 +207,7 @@ final class ElectionStories {
         SimulatedServer a = c.server(0);
         c.elect(a);
         long term = a.consensus.term();
-        c.network.cut(0, 2); // hears the leader no more, but can be heard
+        c.network.cut(0, 2); // the server stops receiving from the leader but can still send
         c.run(20_000);
         assertThat(a.consensus.term()).as("term after 20 s of pre-votes").isEqualTo(term);
         UUID removed = new UUID(9, 9);
@@ -214,14 +222,16 @@ final class ElectionStories {
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
-        b.storage.saveTermAndVote(9, null); // as after campaigns that nobody saw
+        b.storage.saveTermAndVote(9, null); // as if after campaigns that no other server saw
         b.crash();
         b.start();
         c.run(10_000);
         c.propose(c.servers.stream().filter(SimulatedServer::leads).findFirst().orElseThrow());
         c.settle();
         assertThat(c.servers).allMatch(s -> s.consensus.term() >= 9);
-        assertThat(b.applied).as("applied by the server of the higher term").isEqualTo(a.applied);
+        assertThat(b.applied)
+                .as("applied index of the server with the higher term")
+                .isEqualTo(a.applied);
     }
 
     private static void cutOffLeaderStepsDown(RaftRules rules) {
@@ -230,7 +240,7 @@ final class ElectionStories {
         c.elect(a);
         c.isolate(a);
         c.run(5000);
-        assertThat(a.leads()).as("the leader that nobody hears leads").isFalse();
+        assertThat(a.leads()).as("the isolated server is still leader").isFalse();
         assertThat(c.servers)
                 .filteredOn(s -> s.leads() && s.consensus.serving())
                 .hasSize(1);
@@ -272,7 +282,7 @@ final class ElectionStories {
 
         SimulatedServer started = c.server(1);
         started.crash();
-        started.start(); // it hears no leader yet, and would follow one that it does not know
+        started.start(); // it has no leader yet, so it would follow an unknown one
         started.receive(
                 new Envelope(foreign, new UUID(6, 7), started.incarnation, new RaftMessage.Heartbeat(50, 1, 99, 0)));
         started.flush();

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 
-/** What goes wrong in a {@link Schedule}. */
+/** Injects faults into a {@link Schedule}. */
 final class Faults {
-    /** What a schedule is fond of. */
+    /** The kind of fault that a schedule favours. */
     private enum Taste {
         ANYTHING,
         MEMBERSHIP,
@@ -130,7 +130,7 @@ final class Faults {
         SimulatedServer b = any();
         if (random.nextInt(3) == 0 && a != b) {
             cluster.network.cut(a.slot, b.slot);
-            cluster.log(() -> "one way cut " + a.name() + " -> " + b.name());
+            cluster.log(() -> "one-way partition " + a.name() + " -> " + b.name());
         } else {
             cluster.partition(random.nextBoolean() ? new SimulatedServer[] {a} : new SimulatedServer[] {a, b});
             cluster.log(() -> "partition " + a.name() + " " + b.name());
@@ -150,7 +150,7 @@ final class Faults {
         }
     }
 
-    /** Leads to a snapshot install: somebody is cut off, the others go on and compact. */
+    /** Compacts the leader's log, so that a lagging follower needs a snapshot. */
     private void compactBeyondSomebody() {
         for (SimulatedServer s : cluster.servers) {
             if (s.leads()) {
@@ -159,7 +159,7 @@ final class Faults {
         }
     }
 
-    /** Leads to a leader change with an uncommitted tail. */
+    /** Provokes a leader change with an uncommitted tail. */
     private void cutOffLeaderWithTail() {
         for (SimulatedServer s : cluster.servers) {
             if (s.leads() && !s.paused && !s.storage.full) {

@@ -12,14 +12,14 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What a follower answers when several questions came at once. */
+/** A follower's responses when several requests arrive in one batch. */
 class FollowerAnswersTest {
     private static final UUID CLUSTER = new UUID(0xC1, 1);
     private static final UUID LEADER = new UUID(0xA, 1);
     private static final UUID SELF = new UUID(0xA, 2);
 
     private final List<RaftMessage> answers = new ArrayList<>();
-    /** Others take the room between the question and the append. */
+    /** Whether another process fills the disk between the space check and the append. */
     private boolean roomGoes;
 
     private final SimulatedStorage storage = new SimulatedStorage() {
@@ -40,7 +40,7 @@ class FollowerAnswersTest {
         follower.receive(new Envelope(CLUSTER, LEADER, SELF, message), 1);
     }
 
-    /** A new leader begins with both: were only one answered, its first entry would wait for the next heartbeat. */
+    /** A new leader sends both. If only one got a response, its first entry would wait for the next heartbeat. */
     @Test
     void aQuestionAndAHeartbeatOfOneBatchAreBothAnswered() {
         follower.start(null, 1);

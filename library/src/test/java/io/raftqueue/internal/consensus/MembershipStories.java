@@ -7,36 +7,47 @@ import io.raftqueue.internal.consensus.ConfigurationRefusedException.Reason;
 import java.util.List;
 import java.util.UUID;
 
-/** Rows E5, E8, E10, E13 and S6 of the tables in jgroups-raft.md, and what else changes of membership promise. */
+/**
+ * Scenarios for rows E5, E8, E10, E13 and S6 of the tables in jgroups-raft.md, and for other guarantees of membership
+ * changes.
+ */
 final class MembershipStories {
     static final List<Story> ALL = List.of(
             new Story(
                     "E5",
-                    "a candidate counts by the newest configuration in its log, also uncommitted",
+                    "a candidate uses the newest configuration in its log, even if uncommitted",
                     r -> newestConfigurationCounts(r)),
-            new Story("E5", "one change of one vote at a time, after this term's no-op", r -> turns(r)),
-            new Story("E8", "learners count in no majority", r -> learnersDoNotCount(r)),
-            new Story("E10", "the members read from a snapshot count at once", r -> membersOfASnapshot(r)),
-            new Story("E13", "a message for its former self is dropped", r -> formerSelf(r)),
+            new Story("E5", "only one voter changes at a time, and only after this term's no-op", r -> turns(r)),
+            new Story("E8", "learners do not count towards a quorum", r -> learnersDoNotCount(r)),
+            new Story("E10", "the configuration in a snapshot takes effect immediately", r -> membersOfASnapshot(r)),
+            new Story("E13", "a message for a previous incarnation is dropped", r -> formerSelf(r)),
             new Story(
-                    "E13", "a server whose disk was replaced does not vote for its former self", r -> replacedDisk(r)),
+                    "E13",
+                    "a server whose disk was replaced does not vote as its previous incarnation",
+                    r -> replacedDisk(r)),
             new Story(
                     "S6",
-                    "a newcomer learns all members with the log, and counts for none before",
+                    "a new server learns the membership from the log, and cannot be elected before",
                     r -> newcomerLearnsMembers(r)),
             new Story(
                     "identity",
-                    "a lost server comes back as learner, replaces its former self and votes",
+                    "a wiped server rejoins as a learner, replaces its previous incarnation and votes",
                     r -> replace(r)),
-            new Story("thesis 4.2.1", "a learner that does not know yet that it is a voter votes", r -> unknowing(r)),
-            new Story("thesis 4.2.2", "a leader removes itself, and the others go on at once", r -> leaderLeaves(r)),
-            new Story("thesis 4.2.2", "who is removed campaigns while nobody else has that entry", r -> needed(r)),
-            new Story("thesis 4.2.2", "a leader that removed itself campaigns while it alone knows", r -> regret(r)),
-            new Story("thesis 4.2.3", "a removed server learns it and campaigns no more", r -> removed(r)),
+            new Story("thesis 4.2.1", "a learner votes even before it learns of its promotion", r -> unknowing(r)),
             new Story(
-                    "lost disk",
-                    "nobody becomes voter that is far behind, no change loses the majority",
-                    r -> safe(r)));
+                    "thesis 4.2.2",
+                    "a leader removes itself, and the others elect a successor immediately",
+                    r -> leaderLeaves(r)),
+            new Story(
+                    "thesis 4.2.2",
+                    "a removed server campaigns while no other server has its removal entry",
+                    r -> needed(r)),
+            new Story(
+                    "thesis 4.2.2",
+                    "a leader that removed itself campaigns while only it has the removal entry",
+                    r -> regret(r)),
+            new Story("thesis 4.2.3", "a removed server learns of its removal and stops campaigning", r -> removed(r)),
+            new Story("lost disk", "a lagging learner is not promoted, and no change loses the quorum", r -> safe(r)));
 
     private MembershipStories() {}
 
@@ -45,7 +56,7 @@ final class MembershipStories {
         leader.flush();
     }
 
-    /** Whether that server wins an election when it alone tries, for as long as it likes. */
+    /** Whether the server wins an election when it is the only one to campaign, repeatedly. */
     private static boolean wins(SimulatedCluster c, SimulatedServer s) {
         s.roles.clear();
         for (int i = 0; i < 10; i++) {
@@ -156,7 +167,7 @@ final class MembershipStories {
         c.run(1000);
         assertThat(c.installs).isEqualTo(1);
         assertThat(b.applied).isEqualTo(a.applied);
-        // Five voters: b and one other are none of their majorities.
+        // With five voters, b and one other server are not a quorum.
         c.partition(b, c.server(2));
         assertThat(wins(c, b)).as("elected by two of five").isFalse();
     }
@@ -166,8 +177,10 @@ final class MembershipStories {
         SimulatedServer a = c.server(0);
         c.elect(a);
         SimulatedServer d = c.addServer();
-        assertThat(wins(c, d)).as("elected by itself, before it knows anybody").isFalse();
-        c.run(20); // who led stood still meanwhile
+        assertThat(wins(c, d))
+                .as("elected by itself, before it has a configuration")
+                .isFalse();
+        c.run(20); // the leader stalled meanwhile
         c.elect(a);
         change(a, current(a).with(d.member.asLearner()));
         c.run(500);
@@ -207,7 +220,7 @@ final class MembershipStories {
             c.settle();
         }
         assertThat(lagging.leads())
-                .as("elected by a disk that forgot an acknowledged entry")
+                .as("elected by a server that lost an acknowledged entry")
                 .isFalse();
         a.start();
         c.elect(a);
@@ -242,7 +255,7 @@ final class MembershipStories {
         c.elect(a);
         SimulatedServer b = join(c, a);
         c.isolate(a);
-        change(a, current(a).with(b.member.asVoter())); // in a's log only, and committed without b by nobody
+        change(a, current(a).with(b.member.asVoter())); // only in a's log, and cannot be committed without b
         a.sync();
         a.crash();
         a.start();
@@ -275,12 +288,12 @@ final class MembershipStories {
         c.deliverOne(0, 1);
         b.sync();
         assertThat(b.storage.durableIndex()).isEqualTo(removal);
-        a.storage.truncateFrom(removal); // power failed before it was on the leader's own disk
+        a.storage.truncateFrom(removal); // power failed before the entry reached the leader's disk
         a.crash();
         a.start();
         c.run(5_000);
         assertThat(a.leads() && a.consensus.serving())
-                .as("the voter that is left leads")
+                .as("the remaining voter is leader")
                 .isTrue();
         assertThat(current(a).isVoter(b.incarnation)).isFalse();
         assertThat(b.consensus.role()).isEqualTo(RaftRole.LEARNER);
@@ -302,7 +315,7 @@ final class MembershipStories {
         a.start();
         c.run(5_000);
         assertThat(b.leads() && b.consensus.serving())
-                .as("the voter that is left leads")
+                .as("the remaining voter is leader")
                 .isTrue();
         assertThat(current(b).isVoter(a.incarnation)).isFalse();
         assertThat(a.consensus.role()).isEqualTo(RaftRole.LEARNER);
@@ -324,7 +337,7 @@ final class MembershipStories {
         assertThat(a.consensus.term()).isEqualTo(term);
         assertThat(a.consensus.followers(a.now())).hasSize(1);
         gone.crash();
-        gone.start(); // does not know any more that it is committed
+        gone.start(); // it no longer knows that its removal is committed
         c.run(10_000);
         assertThat(a.leads()).isTrue();
         assertThat(a.consensus.term()).as("term").isEqualTo(term);

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One cure switched off. Each must be noticed: by the campaign's checks, or by a directed story. */
+/** Each mutant disables one safeguard, and must be caught by the simulation's checks or by a directed scenario. */
 public enum Mutant {
     COMPARES_ONLY_THE_FIRST_TERM("C3", new RaftRules() {
         @Override
@@ -151,7 +151,7 @@ public enum Mutant {
     SESSIONS_OFF("sessions", c -> c.sessions = false),
     LAST_IN_FIRST_OUT("the checker", c -> c.lastInFirstOut = true);
 
-    /** Rules of the harness around Raft, not of Raft: set on each cluster that is made under them. */
+    /** A mutation of the test harness rather than of Raft, applied to each cluster created with these rules. */
     static final class Harness extends RaftRules {
         private final Consumer<SimulatedCluster> change;
 
@@ -176,12 +176,14 @@ public enum Mutant {
         this(row, new Harness(change));
     }
 
-    /** Whether it is a rule of {@link RaftRules}, so that a whole node can be run without it; else it is of the harness here. */
+    /**
+     * Whether this mutates {@link RaftRules}, so that a whole node can run with it, rather than this package's harness.
+     */
     public boolean isRule() {
         return !(rules instanceof Harness);
     }
 
-    /** A consensus without that rule. */
+    /** Creates a consensus module with this mutation. */
     public Consensus consensus(
             ConsensusOptions options,
             UUID self,
@@ -192,7 +194,7 @@ public enum Mutant {
         return new Consensus(options, self, storage, outbox, listener, random, rules);
     }
 
-    /** The first story that this mutant does not survive, and why; null when it survives all. */
+    /** Returns the first scenario that catches this mutant, with the reason, or null if none does. */
     @Nullable
     public String caughtByStory() {
         for (Story story : Story.all()) {
@@ -204,7 +206,7 @@ public enum Mutant {
         return null;
     }
 
-    /** The first schedule that this mutant does not survive by a verdict on safety; null when there is none. */
+    /** Returns the first schedule that catches this mutant with a safety violation, or null if none does. */
     @Nullable
     String caughtBySchedule(long firstSeed, int most) {
         Campaign c = Campaign.run(firstSeed, most, Mutant::unsafe, seed -> new Schedule(seed, 3, rules));
@@ -214,12 +216,12 @@ public enum Mutant {
                 : "after " + c.schedules + " | " + failures.get(0).verdicts().get(0);
     }
 
-    /** A cluster that only stands still proves nothing here: a crash or a timeout is not a verdict. */
+    /** Whether safety was violated. A stalled cluster, a crash or a timeout does not count. */
     private static boolean unsafe(Schedule.Outcome o) {
         return o.verdicts().stream().anyMatch(v -> !v.startsWith("stuck") && !v.startsWith("a server stopped"));
     }
 
-    /** Schedules to try for each mutant at most, first seed. */
+    /** Takes the maximum number of schedules per mutant, and the first seed. */
     public static void main(String[] args) {
         int most = args.length > 0 ? Integer.parseInt(args[0]) : 200_000;
         long first = args.length > 1 ? Long.parseLong(args[1]) : 1;
@@ -228,7 +230,7 @@ public enum Mutant {
         }
     }
 
-    /** One line of the table. */
+    /** Returns one row of the report. */
     String tell(int most, long firstSeed) {
         String schedule = caughtBySchedule(firstSeed, most);
         return String.format(

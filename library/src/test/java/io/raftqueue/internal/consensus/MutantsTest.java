@@ -7,8 +7,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Each cure switched off must be noticed: what the stories and the campaign say is worth something only then.
- * {@code -Dmutants.schedules=200000} looks for a verdict of the campaign for each, besides the stories.
+ * Every mutant must be caught; otherwise passing scenarios and simulations prove little. With
+ * {@code -Dmutants.schedules=200000} the simulation searches longer for a violation by each mutant, in addition to the
+ * scenarios.
  */
 @Tag("campaign")
 class MutantsTest {

@@ -2,7 +2,7 @@ package io.raftqueue.internal.consensus;
 
 import java.util.List;
 
-/** The end of a {@link Schedule}: without it, loss would hide in a queue that nobody emptied. */
+/** The final phase of a {@link Schedule}. Without draining the queue, lost messages would go unnoticed. */
 final class Recovery {
     private final SimulatedCluster cluster;
     private final List<SimulatedClient> clients;
@@ -12,7 +12,9 @@ final class Recovery {
         this.clients = clients;
     }
 
-    /** All faults end; within a minute all calls are answered, the queue is empty and all members agree. */
+    /**
+     * Heals all faults. Within a minute, all calls must complete, the queue must be empty and all members must agree.
+     */
     void run() {
         cluster.log(() -> "all faults end");
         cluster.network.healAll();

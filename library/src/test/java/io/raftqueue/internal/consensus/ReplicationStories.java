@@ -9,36 +9,36 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 
-/** Rows C1 to C9 of the tables in jgroups-raft.md. */
+/** Scenarios for rows C1 to C9 of the tables in jgroups-raft.md. */
 final class ReplicationStories {
     static final List<Story> ALL = List.of(
             new Story(
                     "C1",
                     "a read on a cut-off leader commits nothing and is not answered",
                     r -> aReadCommitsNothing(r)),
-            new Story("C2", "a deposed leader that comes back commits none of its own tail", r -> deposedTail(r)),
+            new Story("C2", "a deposed leader that rejoins commits none of its uncommitted tail", r -> deposedTail(r)),
             new Story(
                     "C3",
-                    "a batch that overlaps is cut at its first difference, not acknowledged whole",
+                    "an overlapping append truncates at the first conflict instead of being acknowledged " + "whole",
                     r -> overlappingBatch(r)),
             new Story("C4", "an entry of an old term is not committed by counting (figure 8)", r -> figure8(r)),
-            new Story("C4", "a new leader answers no read before its no-op is committed", r -> noReadBeforeNoOp(r)),
+            new Story("C4", "a new leader serves no read before its no-op is committed", r -> noReadBeforeNoOp(r)),
             new Story(
                     "C5",
-                    "what deposes a leader counts before the proposals of the same batch",
+                    "a message that deposes a leader takes precedence over proposals in the same batch",
                     r -> deposedInTheSameBatch(r)),
             new Story(
                     "C6",
-                    "an entry leaves the leader only after it is in the leader's own log",
+                    "the leader sends an entry only after appending it to its own log",
                     r -> appendedBeforeSent(r)),
-            new Story("C7", "a follower that was away catches up while the load goes on", r -> catchesUpUnderLoad(r)),
+            new Story("C7", "a restarted follower catches up under load", r -> catchesUpUnderLoad(r)),
             new Story(
                     "C8",
                     "a write commits everywhere without waiting for time or the next write",
                     r -> commitsAtOnce(r)),
-            new Story("C9", "a frozen follower stops nobody and costs a bounded window", r -> frozenFollower(r)),
-            new Story("C9", "a follower that thaws gets no entry a second time", r -> thawedFollower(r)),
-            new Story("C9", "refusals that were under way cause no second repair", r -> lateRefusals(r)));
+            new Story("C9", "a frozen follower blocks no commits and costs a bounded window", r -> frozenFollower(r)),
+            new Story("C9", "a resumed follower receives no entry twice", r -> thawedFollower(r)),
+            new Story("C9", "rejections still in flight cause no second retransmission", r -> lateRefusals(r)));
 
     private ReplicationStories() {}
 
@@ -54,7 +54,7 @@ final class ReplicationStories {
         c.settle();
         assertThat(a.consensus.commitIndex()).isLessThan(x);
         assertThat(c.readAnswered(read))
-                .as("read answered by a leader that may be none")
+                .as("read served by a possibly deposed leader")
                 .isFalse();
         c.network.healAll();
         c.run(1000);
@@ -79,7 +79,7 @@ final class ReplicationStories {
         assertThat(b.consensus.commitIndex()).isGreaterThan(common + 1);
         c.network.healAll();
         c.now += 300 * SimulatedCluster.MILLI;
-        b.tick(); // a heartbeat that tells the commit index comes first
+        b.tick(); // a heartbeat with the commit index arrives first
         c.deliverUntil(() -> false, a);
         c.deliverUntil(() -> a.consensus.term() == b.consensus.term(), a, b);
         assertThat(a.consensus.commitIndex())
@@ -121,7 +121,7 @@ final class ReplicationStories {
         return new Envelope(SimulatedCluster.CLUSTER, sender, to.incarnation, m);
     }
 
-    /** Paper, figure 8: the entry of term 2 is on a majority under the leader of term 4, and still can be lost. */
+    /** Paper, figure 8: the entry of term 2 is on a majority under the leader of term 4, and can still be lost. */
     private static void figure8(RaftRules rules) {
         ConsensusOptions d = SimulatedCluster.smallOptions();
         ConsensusOptions entryByEntry = new ConsensusOptions(
@@ -195,13 +195,13 @@ final class ReplicationStories {
         c.electInSilence(b, b, c.server(2));
         long read = c.read(b);
         b.flush();
-        // Heartbeats are answered, the no-op is lost.
+        // Heartbeats are acknowledged, but the no-op is lost.
         c.deliverOne(1, 2);
         c.server(2).flush();
         c.deliverOne(2, 1);
         b.flush();
         assertThat(c.readAnswered(read))
-                .as("read answered before the no-op was committed")
+                .as("read served before the no-op was committed")
                 .isFalse();
         c.run(1500);
         assertThat(c.readAnswered(read)).isTrue();
@@ -275,7 +275,7 @@ final class ReplicationStories {
             c.propose(a);
             c.run(20);
         }
-        assertThat(f.applied).as("what the restarted follower has applied").isEqualTo(a.applied);
+        assertThat(f.applied).as("applied index of the restarted follower").isEqualTo(a.applied);
         assertThat(c.checks.verdicts).isEmpty();
     }
 
@@ -304,15 +304,13 @@ final class ReplicationStories {
                 .mapToLong(
                         e -> ((RaftMessage.AppendRequest) e.message()).entries().size())
                 .sum();
-        assertThat(waiting)
-                .as("entries that wait for a frozen follower")
-                .isLessThanOrEqualTo(c.options.windowEntries());
+        assertThat(waiting).as("entries queued for a frozen follower").isLessThanOrEqualTo(c.options.windowEntries());
         c.server(2).paused = false;
         c.run(1000);
         assertThat(c.server(2).applied).isEqualTo(a.applied);
     }
 
-    /** What was sent to it waited in the connection, and is not lost. */
+    /** Entries sent to a frozen follower wait in the connection and are not lost. */
     private static void thawedFollower(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
@@ -338,10 +336,10 @@ final class ReplicationStories {
                 a.flush();
             }
         }
-        assertThat(received).as("entries that came to the follower").hasSize(10).doesNotHaveDuplicates();
+        assertThat(received).as("entries received by the follower").hasSize(10).doesNotHaveDuplicates();
     }
 
-    /** The follower refuses all that comes after a gap, and its disk may acknowledge older entries between two refusals. */
+    /** The follower rejects everything after a gap, and its disk may sync older entries between two rejections. */
     private static void lateRefusals(RaftRules rules) {
         for (int syncAt = 0; syncAt < 20; syncAt++) {
             SimulatedCluster c = SimulatedCluster.of(3, rules);
@@ -351,7 +349,7 @@ final class ReplicationStories {
             frozen.paused = true;
             c.propose(a);
             c.propose(a);
-            c.network.poll(0, 2, true); // is lost
+            c.network.poll(0, 2, true); // this append is lost
             for (int i = 0; i < 3; i++) {
                 c.propose(a);
             }

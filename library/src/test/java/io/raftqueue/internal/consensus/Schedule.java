@@ -6,12 +6,13 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * One random life of a cluster, given by its seed: messages lost, doubled, late and out of order; one-way and full
- * partitions; crashes that forget what was not synced; drifting clocks; frozen, wiped, added and removed servers;
- * snapshots; transfers; full disks; clients that retry, and reads. Then all heals, and the queue is drained.
+ * One randomized run of a cluster, determined by its seed: lost, duplicated, delayed and reordered messages; one-way
+ * and full partitions; crashes that lose unsynced data; clock drift; frozen, wiped, added and removed servers;
+ * snapshots; leadership transfers; full disks; retrying clients; and reads. Finally all faults are healed and the queue
+ * is drained.
  */
 final class Schedule {
-    /** What a schedule came to, and whether it went where bugs live. */
+    /** The result of a schedule, and whether it reached the bug-prone states. */
     public record Outcome(
             long seed,
             List<String> verdicts,

@@ -3,7 +3,7 @@ package io.raftqueue.internal.consensus;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Hears nothing. */
+/** A listener that ignores all events. */
 class SilentListener implements ConsensusListener {
     @Override
     public void configurationChanged(Configuration newest, long index, boolean committed) {}

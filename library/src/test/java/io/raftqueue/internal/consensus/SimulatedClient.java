@@ -2,7 +2,7 @@ package io.raftqueue.internal.consensus;
 
 import org.jspecify.annotations.Nullable;
 
-/** A client with one call at a time, repeated under the same serial until it is answered (thesis 6.3). */
+/** A client with one call at a time, retried with the same serial until it gets a response (thesis 6.3). */
 final class SimulatedClient {
     final int id;
     private final SimulatedCluster cluster;
@@ -34,7 +34,7 @@ final class SimulatedClient {
         calledAt = cluster.clock();
     }
 
-    /** Gives the call to that server, if it leads and takes it. */
+    /** Proposes the call on the server, and returns whether it was accepted. */
     boolean submit(SimulatedServer server) {
         if (at != null && at != server) {
             at.waiting.remove(id);
@@ -46,7 +46,7 @@ final class SimulatedClient {
         }
         long index = server.consensus.propose(SimulatedQueue.command(kind, id, serial, value), server.now());
         if (index == 0) {
-            cluster.log(() -> "client " + id + " is refused by " + server.name());
+            cluster.log(() -> "client " + id + " is rejected by " + server.name());
             return false;
         }
         cluster.log(() -> "client " + id + " proposes " + describe() + " at " + server.name() + " as " + index);
@@ -69,7 +69,7 @@ final class SimulatedClient {
         } else {
             cluster.history.taken(result, calledAt, now);
         }
-        cluster.log(() -> "client " + id + " is answered " + describe() + " = " + result);
+        cluster.log(() -> "client " + id + " completes " + describe() + " = " + result);
         return true;
     }
 

@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A whole cluster in one thread: nothing happens but by its methods, so a story tells one step after the other, and a
- * schedule is repeated by its seed.
+ * A whole cluster in one thread. Nothing happens except through its methods, so a scenario controls every step and a
+ * schedule is reproducible from its seed.
  */
 final class SimulatedCluster {
     static final UUID CLUSTER = new UUID(0xC1, 0x5E);
@@ -64,7 +64,7 @@ final class SimulatedCluster {
                 0);
     }
 
-    /** A story's cluster: so many voters, started, on empty disks but for the bootstrap entry. */
+    /** Creates and starts a cluster of voters for a scenario. Their logs contain only the bootstrap entry. */
     static SimulatedCluster of(int voters) {
         return of(voters, new RaftRules());
     }
@@ -101,7 +101,7 @@ final class SimulatedCluster {
         }
     }
 
-    /** A server that belongs to no cluster yet. */
+    /** Adds a server that belongs to no cluster yet. */
     SimulatedServer addServer() {
         SimulatedServer s = new SimulatedServer(this, servers.size(), newIncarnation());
         s.member = s.member.asLearner();
@@ -110,7 +110,7 @@ final class SimulatedCluster {
         return s;
     }
 
-    /** Its directory is lost; a new incarnation starts at the same address. */
+    /** Wipes a server's data directory and starts a new incarnation at the same address. */
     SimulatedServer wipe(SimulatedServer old) {
         old.up = false;
         old.wiped = true;
@@ -140,7 +140,7 @@ final class SimulatedCluster {
         return -1;
     }
 
-    /** Order of events, for the history. */
+    /** Returns the next logical timestamp for the history. */
     long clock() {
         return ++clock;
     }
@@ -151,7 +151,7 @@ final class SimulatedCluster {
         }
     }
 
-    // One step at a time.
+    // Single steps.
 
     boolean deliverOne(int from, int to) {
         if (!network.pending(from, to)) {
@@ -190,7 +190,7 @@ final class SimulatedCluster {
     }
 
     void readServed(SimulatedServer at, long readId) {
-        log(() -> at.name() + " answers read " + readId + ": " + at.state.size() + " messages");
+        log(() -> at.name() + " serves read " + readId + ": " + at.state.size() + " messages");
         Long called = readCalledAt.remove(readId);
         if (called != null && at.state.isEmpty()) {
             history.foundEmpty(called, clock());
@@ -201,7 +201,7 @@ final class SimulatedCluster {
         return !readCalledAt.containsKey(readId);
     }
 
-    // Stories.
+    // Helpers for scenarios.
 
     /** Delivers and syncs until nothing is left to do; no time passes. */
     void settle() {
@@ -229,7 +229,7 @@ final class SimulatedCluster {
         throw new AssertionError("the cluster does not settle: " + tail());
     }
 
-    /** Time passes in small steps, and everything is delivered. */
+    /** Advances time in small steps, delivering all messages. */
     void run(long millis) {
         for (long t = 0; t < millis; t += 20) {
             advance(20);
@@ -237,19 +237,19 @@ final class SimulatedCluster {
         }
     }
 
-    /** The leader appends a send, and sends what it may. Nobody else moves. */
+    /** Has the leader append a send and transmit what it can. No other server runs. */
     long propose(SimulatedServer leader) {
         int serial = ++storySerial;
         long index = leader.consensus.propose(
                 SimulatedQueue.command(SimulatedQueue.SEND, 77, serial, 77_000_000L + serial), leader.now());
         if (index == 0) {
-            throw new IllegalStateException(leader.name() + " takes no proposal");
+            throw new IllegalStateException(leader.name() + " rejected the proposal");
         }
         leader.flush();
         return index;
     }
 
-    /** Delivers only among these, one round after the other, until the condition holds or nothing moves. */
+    /** Delivers messages only among these servers, round by round, until the condition holds or none are left. */
     boolean deliverUntil(BooleanSupplier done, SimulatedServer... among) {
         boolean moved = true;
         while (moved && !done.getAsBoolean()) {
@@ -266,7 +266,7 @@ final class SimulatedCluster {
         return done.getAsBoolean();
     }
 
-    /** That server wins the votes of these, and not one message of its new term leaves it. */
+    /** Elects the server with these voters, and drops all messages that it has sent in its new term. */
     void electInSilence(SimulatedServer s, SimulatedServer... voters) {
         for (int i = 0; i < 20 && !s.leads(); i++) {
             now += 2500 * MILLI;
@@ -285,13 +285,13 @@ final class SimulatedCluster {
         return servers.get(slot);
     }
 
-    /** Lets that server win an election. */
+    /** Makes the server win an election. */
     void elect(SimulatedServer s) {
         for (int i = 0; i < 20 && !(s.leads() && s.consensus.serving()); i++) {
             now += 2500 * MILLI;
             for (SimulatedServer o : servers) {
                 if (o == s ? !o.leads() : o.leads()) {
-                    o.tick(); // a leader that is not heard steps down
+                    o.tick(); // a leader without a quorum steps down
                 }
             }
             settle();

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Messages under way, in one queue per direction of each pair of addresses, and the snapshots being shipped. */
+/** Holds the in-flight messages, in one queue per ordered pair of addresses, and the in-flight snapshots. */
 final class SimulatedNetwork {
-    /** A snapshot under way. */
+    /** A snapshot in flight. */
     record Shipment(
             SimulatedServer from, UUID sender, long term, UUID to, int slot, SimulatedStorage.Snapshot snapshot) {}
 
@@ -80,7 +80,7 @@ final class SimulatedNetwork {
         links[from][to].clear();
     }
 
-    /** What is under way there is lost; what comes later is not. */
+    /** Drops the messages in flight on a link, without affecting later ones. */
     void drop(int from, int to) {
         underWay -= links[from][to].size();
         links[from][to].clear();
@@ -106,12 +106,12 @@ final class SimulatedNetwork {
     void snapshotNeeded(SimulatedServer from, Member follower, long term) {
         SimulatedStorage.Snapshot s = from.storage.snapshot();
         if (s == null) {
-            throw new IllegalStateException(from.name() + " needs to ship a snapshot and has none");
+            throw new IllegalStateException(from.name() + " needs to send a snapshot but has none");
         }
         shipments.add(new Shipment(from, from.incarnation, term, follower.incarnation(), addressSlot(follower), s));
     }
 
-    /** Lets a shipment arrive, or fail. */
+    /** Completes or fails a snapshot transfer. */
     void ship(Shipment s, boolean lost) {
         shipments.remove(s);
         SimulatedServer to = cluster.servers.get(s.slot());

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The state of the simulation: one queue of numbers, with a session for each client (thesis 6.3). Small on purpose; the
- * product's own state has its own tests.
+ * The simulation's state machine: one queue of numbers, with a session per client (thesis 6.3). Deliberately minimal;
+ * the real state machine has its own tests.
  */
 final class SimulatedQueue {
     static final byte SEND = 1;
@@ -44,7 +44,7 @@ final class SimulatedQueue {
         return ByteBuffer.wrap(command).getInt(5);
     }
 
-    /** Applies it once; a repeated one is answered as before. */
+    /** Applies a command at most once. A duplicate gets the original result. */
     long apply(byte[] command) {
         ByteBuffer in = ByteBuffer.wrap(command);
         byte kind = in.get();
@@ -75,7 +75,7 @@ final class SimulatedQueue {
         return queue.size();
     }
 
-    /** Of all that was ever applied. */
+    /** Returns a hash of all commands applied so far. */
     long hash() {
         return hash;
     }

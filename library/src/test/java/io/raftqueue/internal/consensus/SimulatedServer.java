@@ -8,7 +8,10 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One server of a {@link SimulatedCluster}: disk, consensus, state, a clock that drifts, and the calls that wait here. */
+/**
+ * One server of a {@link SimulatedCluster}: its disk, consensus module, state machine, drifting clock and pending
+ * calls.
+ */
 final class SimulatedServer implements ConsensusListener {
     final SimulatedCluster cluster;
     final int slot;
@@ -19,20 +22,20 @@ final class SimulatedServer implements ConsensusListener {
     SimulatedQueue state;
     long applied;
     boolean up;
-    /** Stopped by SIGSTOP: messages wait, nothing is done. */
+    /** Whether it is suspended, as by SIGSTOP: messages queue up and nothing runs. */
     boolean paused;
-    /** Inputs were given and not flushed. */
+    /** Whether it has unflushed inputs. */
     boolean dirty;
-    /** This incarnation's directory is lost for ever. */
+    /** Whether this incarnation's data directory is permanently lost. */
     boolean wiped;
 
     double clockRate = 1;
     private long clockBase;
     private long clockAt;
     private long sampledAt;
-    /** Calls that wait for their command to be applied here. */
+    /** The calls waiting for their command to be applied here. */
     final Map<Integer, SimulatedClient> waiting = new HashMap<>();
-    /** Reads that wait: id to the index they were promised, or -1. */
+    /** The pending reads: read id to read index, or -1 while it is unknown. */
     final Map<Long, Long> reads = new HashMap<>();
 
     final List<String> roles = new ArrayList<>();
@@ -49,7 +52,7 @@ final class SimulatedServer implements ConsensusListener {
         return member.id();
     }
 
-    /** Its own monotonic clock. */
+    /** Returns this server's monotonic clock. */
     long now() {
         long step = cluster.now - clockAt;
         clockBase += (long) (step * clockRate);
@@ -88,7 +91,7 @@ final class SimulatedServer implements ConsensusListener {
         cluster.log(() -> name() + " crashes");
     }
 
-    /** What the owner of a {@link Consensus} does before each batch. */
+    /** Samples the clock, as the owner of a {@link Consensus} must before each batch. */
     void sampleClock() {
         long now = now();
         if (now - sampledAt > cluster.options.quorumTimeout().toNanos()) {
@@ -131,7 +134,7 @@ final class SimulatedServer implements ConsensusListener {
         return up && consensus.role() == RaftRole.LEADER;
     }
 
-    /** Fetches a snapshot of all that is applied and drops the log but for {@code keep} entries. */
+    /** Takes a snapshot at the applied index and compacts the log, retaining {@code keep} entries. */
     void snapshot(int keep) {
         if (applied <= storage.snapshotIndex()) {
             return;

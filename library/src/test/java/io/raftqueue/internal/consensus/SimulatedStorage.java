@@ -7,16 +7,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log on a disk that forgets what was not synced when its power fails. Term, vote and snapshots are durable at once;
- * entries, and cuts, only by {@link #sync}. A crash keeps the synced log, or that and a part of what came after.
+ * A log on a simulated disk that loses unsynced data in a power failure. The term, vote and snapshots are durable
+ * immediately; appends and truncations only after {@link #sync}. A crash keeps the synced log, and possibly part of
+ * what followed.
  */
 class SimulatedStorage implements RaftStorage {
-    /** A snapshot: where it stands in the log, and the state there. */
+    /** A snapshot: its log position and the state at that position. */
     record Snapshot(SnapshotPoint point, SimulatedQueue state) {}
 
     private final List<Entry> log = new ArrayList<>();
     private final List<Entry> disk = new ArrayList<>();
-    /** Index before the first entry of log (and disk). */
+    /** The index before the first entry of {@code log} and {@code disk}. */
     private long base;
 
     private long baseTerm;
@@ -26,7 +27,7 @@ class SimulatedStorage implements RaftStorage {
     private @Nullable UUID votedFor;
     private @Nullable Snapshot snapshot;
     boolean full;
-    /** For so many bytes of payload at a time. */
+    /** The largest payload that one append may have. */
     long room = Long.MAX_VALUE;
 
     @Nullable
@@ -34,7 +35,7 @@ class SimulatedStorage implements RaftStorage {
         return snapshot;
     }
 
-    /** Everything written is on disk. Returns whether that is news. */
+    /** Makes all writes durable. Returns whether the durable index advanced. */
     boolean sync() {
         while (base + disk.size() > cleanUpTo) {
             disk.remove(disk.size() - 1);
@@ -48,7 +49,7 @@ class SimulatedStorage implements RaftStorage {
         return news;
     }
 
-    /** Power fails: what was not synced is gone, or a part of it survived by chance. */
+    /** Simulates a power failure: unsynced data is lost, although part of it may survive by chance. */
     void crash(RandomGenerator random) {
         if (random.nextBoolean()) {
             log.clear();
@@ -65,18 +66,21 @@ class SimulatedStorage implements RaftStorage {
         cleanUpTo = durable;
     }
 
-    /** What FileBasedLog does: term and vote were never synced. */
+    /** Loses the vote, as FileBasedLog can because it never syncs the term and vote. */
     void forgetVote() {
         votedFor = null;
     }
 
-    /** An own snapshot: the log up to {@code dropTo} is dropped. */
+    /** Publishes a local snapshot and compacts the log up to {@code dropTo}. */
     void publish(Snapshot s, long dropTo) {
         snapshot = s;
         dropTo(dropTo);
     }
 
-    /** A snapshot of the leader: the log goes, except what follows the snapshot's entry when that is ours too. */
+    /**
+     * Installs a leader's snapshot. The log is discarded, unless it contains the snapshot's last entry, in which case
+     * the entries after it are kept.
+     */
     void install(Snapshot s) {
         long index = s.point().index();
         snapshot = s;
@@ -184,7 +188,7 @@ class SimulatedStorage implements RaftStorage {
     @Override
     public void truncateFrom(long index) {
         if (index <= base) {
-            throw new IllegalStateException("cut at " + index + " below the first entry " + firstIndex());
+            throw new IllegalStateException("truncation at " + index + " below the first entry " + firstIndex());
         }
         while (lastIndex() >= index) {
             log.remove(log.size() - 1);

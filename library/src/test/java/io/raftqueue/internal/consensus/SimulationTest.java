@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * Seeded lives of whole clusters, every one checked against Raft's invariants and as a first-in-first-out queue.
- * {@code -Dsimulation.schedules=1000000} runs the long campaign, {@code -Dsimulation.seed=} begins it elsewhere.
+ * Seeded simulations of whole clusters, each checked against Raft's invariants and FIFO queue semantics.
+ * {@code -Dsimulation.schedules=1000000} runs the long campaign, and {@code -Dsimulation.seed=} sets the first seed.
  */
 class SimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.schedules", 1000);

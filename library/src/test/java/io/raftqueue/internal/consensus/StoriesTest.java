@@ -6,7 +6,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The directed schedules: each defect that jgroups-raft.md lists, tried on ours. */
+/** Runs the directed scenarios: each defect listed in jgroups-raft.md, tried against this consensus module. */
 class StoriesTest {
     static List<Story> stories() {
         return Story.all();

@@ -5,11 +5,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A directed schedule: one defect of the tables in jgroups-raft.md, or one promise, told step by step.
+ * A directed, step-by-step schedule for one defect in the tables of jgroups-raft.md, or for one guarantee.
  *
- * @param row of the table
- * @param tells what must be true
- * @param plot plays it under these rules and throws when it is not true
+ * @param row the row of the table
+ * @param description the property that must hold
+ * @param steps runs the scenario with the given rules, and throws if the property is violated
  */
 record Story(String row, String tells, Consumer<RaftRules> plot) {
     static List<Story> all() {
@@ -18,7 +18,7 @@ record Story(String row, String tells, Consumer<RaftRules> plot) {
                 .toList();
     }
 
-    /** What went wrong, or null. */
+    /** Runs the scenario and returns its failure, or null. */
     String play(RaftRules rules) {
         try {
             plot.accept(rules);

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Whoever knows the cluster's id can say anything to its members. */
+/** Any peer that knows the cluster id can send arbitrary messages to its members. */
 class StrangersTest {
     private static final UUID STRANGER = new UUID(6, 6);
 
@@ -77,14 +77,14 @@ class StrangersTest {
                         .allMatch(s -> s.consensus.term() >= 0 && s.consensus.term() < 1_000);
             }
         }
-        stillElectsAndCommits("all of them");
+        stillElectsAndCommits("all messages");
     }
 
-    /** Nor when nobody leads, and members hear whoever calls. */
+    /** The same holds without a leader, when members accept any sender. */
     @Test
     void noTermIsTheLastBeforeTheFirstElection() {
         everything(Long.MAX_VALUE, 0).forEach(message -> say(STRANGER, message));
-        stillElectsAndCommits("all of them");
+        stillElectsAndCommits("all messages");
     }
 
     @Test
@@ -99,7 +99,7 @@ class StrangersTest {
                 assertThat(follower.consensus.leader()).isEqualTo(leader.incarnation);
             }
         }
-        stillElectsAndCommits("all of them");
+        stillElectsAndCommits("all messages");
     }
 
     @Test
@@ -114,7 +114,7 @@ class StrangersTest {
         assertThat(follower.consensus.clusterTime()).isLessThan(1L << 40);
     }
 
-    /** Their terms decide elections. */
+    /** Entry terms decide elections, so they must be validated. */
     @Test
     void entriesOfTermsThatTheirLeaderHasNotReachedAreNotTaken() {
         cluster.elect(leader);
@@ -133,7 +133,7 @@ class StrangersTest {
         }
     }
 
-    /** Who called first in a term was none of the members; the one they elected calls now. */
+    /** A non-member claims the term first; then the elected leader makes contact. */
     @Test
     void theElectedLeaderIsFollowedThoughAStrangerWasFaster() {
         long term = follower.consensus.term();

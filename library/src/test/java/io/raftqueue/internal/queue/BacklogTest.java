@@ -13,7 +13,10 @@ import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Millions may wait: state and snapshot stay a few kilobytes, and the figures stay honest. */
+/**
+ * With millions of waiting messages, the state and its snapshot stay within a few kilobytes and the stats stay
+ * accurate.
+ */
 class BacklogTest {
     private static final int TEN_MILLION = 10_000_000;
     private static final int EIGHT_KILOBYTES = 8 * 1024;
@@ -115,7 +118,7 @@ class BacklogTest {
             backlog.add(i % 2 == 0 ? 10 : 1_000, i, false);
         }
         backlog.remove(999_990);
-        // it never was empty, yet the coarse stretches leave with the messages they stand for
+        // the queue was never empty, but the coarse buckets are removed along with their messages
         for (int i = 0; i < 1_000; i++) {
             backlog.add(7, i, false);
             backlog.remove(1);
@@ -124,7 +127,9 @@ class BacklogTest {
         assertThat(backlog.bytes()).isCloseTo(7L * backlog.messages(), Percentage.withPercentage(1));
     }
 
-    /** Notes beside films: a limit on bytes holds to a 64th of itself, however many have come and gone. */
+    /**
+     * With tiny and huge messages mixed, a byte limit holds to within 1/64, however many messages have passed through.
+     */
     @Test
     void aLimitHoldsWhateverTheSizes() {
         Backlog backlog = new Backlog(CommandCodec.LEVEL, new StretchBudget());
@@ -151,7 +156,7 @@ class BacklogTest {
                     .as("after step %d, with %d waiting", i, plain.size())
                     .isLessThanOrEqualTo(limit / Backlog.BYTE_SHARE);
         }
-        assertThat(fullest).as("most that waited").isGreaterThan(4 * Backlog.MAX_STRETCHES);
+        assertThat(fullest).as("peak backlog").isGreaterThan(4 * Backlog.MAX_STRETCHES);
     }
 
     @Test

@@ -11,7 +11,7 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What the state forgets of its clients when there are many. {@code clients.txt} has the usual case. */
+/** Eviction of client sessions and results. {@code clients.txt} covers the usual case. */
 class ClientSessionsTest {
     private static final UUID NODE = new UUID(1, 1);
 
@@ -23,7 +23,7 @@ class ClientSessionsTest {
         for (long session = 1; session <= ClientSessions.MOST; session++) {
             assertThat(send(session, 1, 0)).isInstanceOf(Result.Sent.class);
         }
-        Result first = send(1, 1, 0); // again: it is used
+        Result first = send(1, 1, 0); // a retry counts as use
 
         assertThat(send(ClientSessions.MOST + 1L, 1, 0)).isInstanceOf(Result.Sent.class);
 
@@ -32,7 +32,7 @@ class ClientSessionsTest {
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
 
-    /** It must not grow without bounds; and whoever asks for what is forgotten must not have it applied again. */
+    /** The cache must be bounded, and a retry whose result was evicted must not be applied again. */
     @Test
     void oldLongAnswersAreForgottenButNotWhatWasApplied() {
         int each = 1_000;
@@ -52,7 +52,7 @@ class ClientSessionsTest {
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
 
-    /** Each within the one before: it must not take the stack of the thread that reads it. */
+    /** Deep nesting must not overflow the stack of the decoding thread. */
     @Test
     void aCommandOfAClientHasNoOtherInIt() {
         WireWriter out = new WireWriter(1 << 20);

@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What goes in comes out, and the figures the packer relies on are true. */
+/** Commands round-trip, and the sizes that batching relies on are correct. */
 class CommandCodecTest {
     private static final UUID NODE = new UUID(1, 2);
 
@@ -31,7 +31,7 @@ class CommandCodecTest {
         assertThat(CommandCodec.decode(CommandCodec.encode(batch))).isEqualTo(batch);
     }
 
-    /** Large commands have their messages as bytes, on the way out and back in. */
+    /** Large commands keep their messages encoded, both when encoding and when decoding. */
     @Test
     void aCommandIsTheSameWhetherItsMessagesAreBytesOrObjects() {
         var plain = new EncodedMessages.Collector();
@@ -130,7 +130,7 @@ class CommandCodecTest {
                 .hasMessageContaining("unpaired surrogate");
     }
 
-    /** Every member would keep such a queue, and then read no snapshot of it. */
+    /** Otherwise every member would create the queue and then be unable to read its own snapshots. */
     @Test
     void aNameThatNoQueueMayHaveIsNeitherSubmittedNorRead() {
         var delivery = new DeliveryCommand.Delivery(1, 1);

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** Commands, results and messages. */
+/** Fuzz targets for the command, result and message codecs. */
 public final class CommandFuzzTargets {
     private CommandFuzzTargets() {}
 
@@ -29,13 +29,13 @@ public final class CommandFuzzTargets {
         return FuzzTarget.codec(GoldenBytes.all(golden), readAndWrite, MalformedBytesException.class);
     }
 
-    /** What was read is kept in runs; short lists are put into runs once more, one result after the other. */
+    /** Decoded results are stored as runs; short lists are copied, so that the encoder has to rebuild the runs. */
     private static byte[] results(byte[] bytes) {
         List<Result> results = ResultCodec.decode(bytes);
         return ResultCodec.encode(results.size() <= 1000 ? List.copyOf(results) : results);
     }
 
-    /** Each slot by itself, too, as a take reads it. */
+    /** Also decodes each slot individually, as a take does. */
     private static byte[] command(byte[] bytes) {
         int slots = CommandCodec.messageCount(bytes);
         for (int slot = 0; slot < slots; slot++) {
@@ -44,10 +44,10 @@ public final class CommandFuzzTargets {
         return batch(bytes);
     }
 
-    /** Reads a batch and writes it again. */
+    /** Decodes and re-encodes a batch. */
     static byte[] batch(byte[] bytes) {
         byte[] written = CommandCodec.encode(CommandCodec.decode(bytes));
-        written[0] = InterimLevels.has(bytes[0]) ? bytes[0] : written[0]; // these are read as the next level
+        written[0] = InterimLevels.has(bytes[0]) ? bytes[0] : written[0]; // interim levels are read as level 5
         return written;
     }
 }

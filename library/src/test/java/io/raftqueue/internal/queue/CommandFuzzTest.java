@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever the bytes, reading them gives a value or a {@link MalformedBytesException}; and since every value has one
- * spelling only, bytes that are read are written again as they were. Seeded: the seed of a failure is in its message.
+ * Decoding any input yields a value or a {@link MalformedBytesException}. Encodings are canonical, so decoded input
+ * re-encodes to the same bytes. A failure message includes its seed.
  */
 @Tag("slow")
 class CommandFuzzTest {
@@ -79,7 +79,7 @@ class CommandFuzzTest {
                     fail("seed %d: offset outside the bytes: %s".formatted(seed, e.getMessage()), e);
                 }
             } catch (RuntimeException | OutOfMemoryError e) {
-                fail("seed %d: %s ends in %s".formatted(seed, hex(bytes), e), e);
+                fail("seed %d: %s throws %s".formatted(seed, hex(bytes), e), e);
             }
         }
         assertThat(read).as("mutations that were still readable").isBetween(ROUNDS / 200, ROUNDS - 1);

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Reads {@code golden/*.txt}: a name and a colon, then lines of hex bytes, each with a comment behind #. These bytes are
- * on disks and wires out there: when a test on them fails, the code is wrong, not the file. A new format gets a new
- * version and a new name.
+ * Reads {@code golden/*.txt}: a name and a colon, then lines of hex bytes, each with a # comment. Released versions
+ * have written these bytes to disks and networks, so when a test on them fails, fix the code, not the file. A new
+ * format gets a new version and a new name.
  */
 public final class GoldenBytes {
     private final Map<String, byte[]> byName = new TreeMap<>();
@@ -34,7 +34,7 @@ public final class GoldenBytes {
         hex.forEach((name, digits) -> byName.put(name, HexFormat.of().parseHex(digits)));
     }
 
-    /** Everything in these files, without its names. */
+    /** Returns all samples in these files, without their names. */
     public static List<byte[]> all(String... resources) {
         return Stream.of(resources)
                 .map(GoldenBytes::new)

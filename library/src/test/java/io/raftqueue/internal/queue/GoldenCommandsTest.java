@@ -16,13 +16,13 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of every command and result, pinned: what one release wrote the next one reads. */
+/** Pins the encoding of every command and result, so that each release can read what the previous one wrote. */
 class GoldenCommandsTest {
     private static final UUID NODE = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
     private static final long MAY_2022 = 1_652_635_149_000L;
 
     private final GoldenBytes results = new GoldenBytes("/golden/results-v1.txt");
-    /** The newest level that other members may read and that is not added to any more. */
+    /** The newest released level, to which nothing may be added. */
     private static final int LEVEL_OUT = 5;
 
     private final GoldenBytes messages = new GoldenBytes("/golden/messages-v1.txt");
@@ -139,7 +139,7 @@ class GoldenCommandsTest {
         assertPinned("/golden/commands-v6.txt", batches);
     }
 
-    /** So the second release may have written one: see {@link InterimLevels}. */
+    /** The second release may have written such a batch: see {@link InterimLevels}. */
     @Test
     void aBatchOfAnInterimLevelIsReadAsOneOfTheNextLevel() {
         byte[] written = new GoldenBytes("/golden/commands-v5.txt").bytes("lease");
@@ -157,7 +157,7 @@ class GoldenCommandsTest {
         });
     }
 
-    /** Whoever adds a command or a result pins its bytes above, and so finds out whether it can be read. */
+    /** A new command or result must be pinned above, which also proves that it can be decoded. */
     @Test
     void everyCommandAndEveryResultIsPinned() {
         assertThat(
@@ -173,8 +173,8 @@ class GoldenCommandsTest {
     }
 
     /**
-     * A release reads what its levels had when it came out, and stops at anything else: whatever is new belongs to a level that
-     * no release has read.
+     * A release reads only what its levels contained when it shipped, and stops on anything else. Anything new
+     * therefore belongs to an unreleased level.
      */
     @Test
     void aLevelThatIsOutGetsNothingNew() {
@@ -184,7 +184,7 @@ class GoldenCommandsTest {
                 .hasSize(11);
     }
 
-    /** All there are. */
+    /** Returns all command types. */
     static Class<?>[] commands() {
         return records(Command.class).distinct().toArray(Class<?>[]::new);
     }

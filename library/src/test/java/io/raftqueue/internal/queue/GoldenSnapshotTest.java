@@ -15,7 +15,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of a snapshot, pinned: a node reads what the release before it wrote. */
+/** Pins the snapshot format, so that a node can read what the previous release wrote. */
 class GoldenSnapshotTest {
     private static final UUID ONE = UUID.fromString("00112233-4455-6677-0101-010101010101");
     private static final UUID TWO = UUID.fromString("00112233-4455-6677-0202-020202020202");
@@ -159,7 +159,7 @@ class GoldenSnapshotTest {
         assertPinned("v6", "clients", state);
     }
 
-    /** What the second release wrote just when another member had joined. */
+    /** The second release wrote such snapshots right after a member joined. */
     @Test
     void aSnapshotOfAnInterimLevelHasItsMessagesAndItsAnswers() {
         QueueState two = restore("v2", "orders");
@@ -206,7 +206,7 @@ class GoldenSnapshotTest {
                 .hasMessage("malformed state snapshot: version %d is not read by this release at byte 1 of 3", newer);
     }
 
-    /** Members of two releases compare it: FNV-1a, 64 bit, over all of the snapshot but its head. */
+    /** Members running different releases compare this hash: 64-bit FNV-1a over the snapshot without its header. */
     @Test
     void theHashOfALargeStateIsThatOfItsBytes() {
         QueueState state = new QueueState();

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** More than a million keys are known at a time, in a bounded memory. */
+/** More than a million idempotency keys are retained at once, in bounded memory. */
 class KeysTest {
     private static final long MEMORY = 64 << 20;
 
@@ -44,9 +44,9 @@ class KeysTest {
         }
 
         assertThat(most)
-                .as("bytes that one key needs at once: to copy megabytes would hold up all other commands")
+                .as("peak allocation per key: copying megabytes would stall all other commands")
                 .isLessThan(200_000);
-        assertThat(room).as("for each of them").isTrue();
+        assertThat(room).as("capacity for every key").isTrue();
         assertThat(Keys.MOST).isGreaterThan(1_000_000);
         assertThat(keys.hasRoomFor(1, 599_999)).isFalse();
         for (int i = 0; i < Keys.MOST; i += 1_000) {
@@ -58,7 +58,7 @@ class KeysTest {
         assertThat(written(Keys.read(new WireReader("keys", written), queues, CommandCodec.LEVEL)))
                 .isEqualTo(written);
         assertThat(keys.hasRoomFor(Keys.MOST / 10, 600_000))
-                .as("a tenth is over")
+                .as("a tenth has expired")
                 .isTrue();
         assertThat(keys.hasRoomFor(Keys.MOST / 10 + 1, 600_000)).isFalse();
         assertThat(keys.find(queue, "key 0", 600_000)).isNull();
@@ -80,11 +80,11 @@ class KeysTest {
         assertThat(send(state, index++, 599_999, -1, 1)).isEqualTo(new Result.SentEach(List.of(Keys.MOST + 1L)));
         assertThat(send(state, index++, 600_000, Keys.MOST, 1)).isEqualTo(new Result.SentEach(List.of(Keys.MOST + 2L)));
         assertThat(send(state, index, 600_000, 7, 1))
-                .as("its window is over")
+                .as("its window has expired")
                 .isEqualTo(new Result.SentEach(List.of(Keys.MOST + 3L)));
     }
 
-    /** A key may be known for a week: whoever needs room before that has to get it from the queue that filled it. */
+    /** A key may be retained for a week. To free capacity sooner, an operator must change the queue that used it up. */
     @Test
     @Tag("campaign")
     void aDeletedQueueAndAShorterWindowMakeRoomForOtherKeys() {
@@ -105,11 +105,11 @@ class KeysTest {
         configure(state, index++, "orders", 1_000);
         assertThat(send(state, index++, "mails", 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
         assertThat(send(state, index, 1_000, 7, 1))
-                .as("the shorter window of a key that was there is over")
+                .as("an existing key expires with the shorter window")
                 .isEqualTo(new Result.SentEach(List.of(Keys.MOST + 1L)));
     }
 
-    /** Strangers choose keys, and can look for such whose marks begin alike. */
+    /** Keys are untrusted input, and an attacker can search for keys whose hashes share a prefix. */
     @Test
     @Tag("slow")
     void marksThatBeginAlikeAreFoundAsFastAsOthers() {
@@ -130,10 +130,12 @@ class KeysTest {
         for (long index = 2; index < 5; index++) {
             send(state, index, 600_000, -1, 1);
         }
-        assertThat(state.snapshot().length).as("bytes of a snapshot").isLessThan(10_000);
+        assertThat(state.snapshot().length).as("snapshot size").isLessThan(10_000);
     }
 
-    /** @param from number of the first key; -1 for none */
+    /**
+     * @param from the number of the first key; -1 for no key
+     */
     private static Result send(QueueState state, long index, long time, int from, int count) {
         return send(state, index, "orders", time, from, count);
     }
@@ -158,7 +160,10 @@ class KeysTest {
                 .get(0);
     }
 
-    /** Against a sorted map, while it grows and shrinks by some thousands, with marks that stand close together. */
+    /**
+     * Compares the table with a sorted map while it grows and shrinks by thousands of entries, with closely spaced
+     * hashes.
+     */
     @Test
     @Tag("campaign")
     void theTableIsASortedMap() {
@@ -187,7 +192,7 @@ class KeysTest {
                     table.remove(place);
                 } else if (!plain.isEmpty() && random.nextInt(9) == 0) {
                     UUID first = Collections.min(
-                            plain.keySet(), // of one time the one with the smallest mark
+                            plain.keySet(), // ties on time are broken by hash
                             Comparator.comparingLong((UUID each) -> plain.get(each)[2])
                                     .thenComparing(each -> each));
                     assertThat(table.first()).isEqualTo(table.find(first));
@@ -224,7 +229,7 @@ class KeysTest {
         return out.toByteArray();
     }
 
-    /** What all arrays that the keys are kept in take together. */
+    /** Returns the total size of the arrays that store the keys. */
     private static long arrayBytes(Keys keys) {
         long bytes = keys.places.pieces.stream()
                 .mapToLong(piece -> 8L * piece.length)

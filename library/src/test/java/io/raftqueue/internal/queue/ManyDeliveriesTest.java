@@ -21,16 +21,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rules of deliveries that show with many messages only; the scripts tell the others. */
+/** Delivery rules that only show at scale. The scripts cover the others. */
 @Tag("slow")
 class ManyDeliveriesTest {
     private final QueueState state = new QueueState();
     private long time;
 
-    /** Of the last batch, in tests that do not number theirs. */
+    /** The serial of the last batch, for tests that do not number their own. */
     private int serial;
 
-    /** A worker that has eight messages in hand finishes the oldest and asks for the next. */
+    /** Eight messages are in flight; each step acknowledges the oldest and leases the next. */
     @Test
     void eightWorkersOnAThousandGroupsAreAllBusyAndEachGroupIsInOrder() {
         int groups = 1_000;
@@ -84,7 +84,9 @@ class ManyDeliveriesTest {
         assertThat(QueueState.restore(state.snapshot()).figures("orders")).isEqualTo(state.figures("orders"));
     }
 
-    /** Nine of ten messages are of a group, and so known by themselves: a limit must not be passed for that. */
+    /**
+     * Nine in ten messages belong to a group and are therefore tracked. That must not let the queue exceed its limit.
+     */
     @Test
     void messagesAmongOthersOfAGroupKeepTheirSizeWhenTheyAreLeased() {
         MessageBody large = new MessageBody(new byte[1_000], "text/plain", Map.of(), 0, null);
@@ -125,14 +127,14 @@ class ManyDeliveriesTest {
             var leased = (Result.Leased) apply(serial + 1, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
             got.addAll(Collections.nCopies(taken.count(), taken.firstId()));
             got.addAll(Collections.nCopies(leased.count(), leased.firstId()));
-            assertThat(serial).as("it ends").isLessThan(20);
+            assertThat(serial).as("the loop terminates").isLessThan(20);
         }
         assertThat(got).containsExactly(50_001L);
         QueueFigures.Deliveries figures = state.figures("orders").deliveries();
         assertThat(keep == 1 ? figures.dead() : figures.expired()).isEqualTo(50_000);
     }
 
-    /** Each takes a microsecond or two, and heartbeats wait meanwhile. */
+    /** Each expiry takes a microsecond or two, and delays heartbeats meanwhile. */
     @Test
     void withOneEntryTenThousandDelaysEndAndNoMoreInHoweverManyQueues() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
@@ -152,7 +154,7 @@ class ManyDeliveriesTest {
         assertThat(state.due(time)).isNull();
     }
 
-    /** A time to live that a queue has costs nothing for each message. */
+    /** A queue-level TTL has no per-message cost. */
     @Test
     void aMillionMessagesWithTheQueuesTimeToLiveTakeAFewKilobytesAndExpireInTime() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
@@ -168,7 +170,7 @@ class ManyDeliveriesTest {
             apply(serial, new DeliveryCommand.PassTime("orders"));
             long early = 1_000L * (serial - 1_001);
             assertThat(state.figures("orders").deliveries().expired())
-                    .as("at %d: up to a hundredth late", time)
+                    .as("at %d: at most a hundredth of the TTL late", time)
                     .isBetween(early - 10_000, early);
             assertThat(state.nextDue()).isGreaterThan(time);
         }
@@ -178,7 +180,7 @@ class ManyDeliveriesTest {
         assertThat(state.nextDue()).isEqualTo(Long.MAX_VALUE);
     }
 
-    /** Old messages that never expire wait at the head, as after an operator has set a time to live for a long queue. */
+    /** Old messages without a TTL wait at the head, as they do after an operator sets a TTL on a long queue. */
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void whatExpiresBehindOldMessagesDoesNotHoldUpTheNode(long keep) {
@@ -188,7 +190,7 @@ class ManyDeliveriesTest {
         for (int i = 0; i < 10_000; i++) {
             mixed.add(plain);
             if (keep == 0) {
-                mixed.add(grouped); // so no two plain ones are neighbours
+                mixed.add(grouped); // so that no two ungrouped messages are adjacent
             }
         }
         apply(1, new Command.Configure("orders", 0, 1L << 40));
@@ -200,15 +202,17 @@ class ManyDeliveriesTest {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long longest = 0;
         for (int serial = 5; state.due(time) != null; serial++) {
-            long before = threads.getCurrentThreadCpuTime(); // others on the machine change it little
+            long before = threads.getCurrentThreadCpuTime(); // CPU time is barely affected by other load on the machine
             apply(serial, new DeliveryCommand.PassTime("orders"));
             longest = Math.max(longest, threads.getCurrentThreadCpuTime() - before);
         }
         assertThat(state.figures("orders").depth()).isEqualTo(40_000);
-        assertThat(Duration.ofNanos(longest)).as("the longest entry").isLessThan(Duration.ofMillis(200));
+        assertThat(Duration.ofNanos(longest)).as("the slowest entry").isLessThan(Duration.ofMillis(200));
     }
 
-    /** They took no heap while they waited. Dead letters do, and a node whose heap they fill cannot start again. */
+    /**
+     * Waiting messages in a range take no heap, but dead letters do, and a node whose heap they fill cannot restart.
+     */
     @Test
     void ofMessagesSentBeforeTheirQueueKeptExpiredOnesAHundredThousandAreKept() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
@@ -224,7 +228,7 @@ class ManyDeliveriesTest {
         assertThat(figures.expired()).isEqualTo(50_000);
     }
 
-    /** The entry ends ten thousand delays of another queue, and so does not come to the expired head of this one. */
+    /** The entry expires ten thousand delays in another queue, so it does not reach the expired head of this one. */
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
     void whoTakesGetsTheMessageBehindAnExpiredOneHoweverMuchEndsElsewhere(long keep) {
@@ -244,7 +248,7 @@ class ManyDeliveriesTest {
         assertThat(taken.firstId()).isEqualTo(2);
     }
 
-    /** They are older than the last purge, and three callers took a thousand each when the first one gave up. */
+    /** The messages predate the last purge, and three callers had taken a thousand each when the first one gave up. */
     @Test
     void requeuedDeadLettersComeBackFromWhoeverTookThem() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
@@ -276,7 +280,7 @@ class ManyDeliveriesTest {
                 .isEqualTo(new Result.PutBack(1_000));
     }
 
-    /** What taken messages had is kept in case they come back. */
+    /** The metadata of taken messages is retained in case they are returned. */
     @Test
     void emptyQueuesTakeLittleHoweverManyMessagesWereTakenFromThem() {
         for (int i = 0; i < 300; i++) {
@@ -287,7 +291,7 @@ class ManyDeliveriesTest {
         assertThat(expiresWhenItComesBack("q299", 1)).isTrue();
     }
 
-    /** 64 callers may have a thousand messages each in hand, of whatever queue. */
+    /** 64 callers may each hold a thousand messages, from any queue. */
     @Test
     void whatIsInTheHandsOfManyCallersKeepsItsTimeToLive() {
         for (int i = 0; i < 64; i++) {
@@ -308,12 +312,12 @@ class ManyDeliveriesTest {
         assertThat(expiresWhenItComesBack("busy", 99_001)).isTrue();
     }
 
-    /** Nothing of a purged or deleted queue comes back: it leaves its room to others. */
+    /** Messages of a purged or deleted queue cannot be returned, so their records are freed. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void whatCannotComeBackIsForgotten(boolean purged) {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        // What neighbours have in common is kept once, so here they differ.
+        // Equal metadata of adjacent messages is stored once, so make it differ.
         List<SendingCommand.Sending> sends = LongStream.range(0, 1_000)
                 .mapToObj(i -> new SendingCommand.Sending(body, -1, 1_000 + i % 2))
                 .toList();
@@ -370,7 +374,7 @@ class ManyDeliveriesTest {
         for (int entry = 0; entry < 10; entry++) {
             apply(serial++, new DeliveryCommand.PassTime("orders"));
         }
-        assertThat(state.snapshot().length).as("what is older leaves").isLessThan(full * 3 / 4);
+        assertThat(state.snapshot().length).as("old records are evicted").isLessThan(full * 3 / 4);
         assertThat(apply(serial, acks.get(many - 1))).isEqualTo(new Result.SentEach(List.of((long) many)));
     }
 
@@ -386,7 +390,7 @@ class ManyDeliveriesTest {
                     .map(message -> message.until() - time)
                     .toList();
             assertThat(waits).hasSize(50).allMatch(inTheLastQuarterOf(longest));
-            assertThat(Set.copyOf(waits)).as("they do not come back together").hasSizeGreaterThan(10);
+            assertThat(Set.copyOf(waits)).as("retries are jittered").hasSizeGreaterThan(10);
             time += longest;
             longest = Math.min(2 * longest, 300_000);
         }

@@ -3,11 +3,11 @@ package io.raftqueue.internal.queue;
 import java.util.Arrays;
 import java.util.Random;
 
-/** Damage for valid bytes. */
+/** Corrupts valid encodings for fuzzing. */
 public final class Mutations {
     private Mutations() {}
 
-    /** One to three small changes: what torn and damaged bytes, and other releases, look like. */
+    /** Applies one to three small changes, resembling torn writes, corruption, or the output of another release. */
     public static byte[] mutated(byte[] valid, Random random) {
         byte[] bytes = valid.clone();
         for (int i = random.nextInt(3); i >= 0 && bytes.length > 0; i--) {

@@ -14,9 +14,14 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
-/** The queue's rules as plainly as they can be said: every message is an object in a sorted map. */
+/**
+ * A reference model of the queue's rules, written as simply as possible: every message is an object in a sorted map.
+ */
 final class PlainModel {
-    /** Rules that are wrong. A test that does not tell them from the right ones would not notice such a defect in the state. */
+    /**
+     * Deliberately wrong rules. A test that cannot distinguish them from the right ones would miss the same defect in
+     * the real state.
+     */
     enum Mistake {
         NONE,
         A_LEASE_ENDS_EARLY,
@@ -42,19 +47,19 @@ final class PlainModel {
         long until;
         int deliveries;
 
-        /** Of the last delivery; it counts until the message is given out again or set aside. */
+        /** The entry of the latest delivery, which is valid until the message is redelivered or dead-lettered. */
         long entry;
 
         boolean receiptCounts;
         boolean purged;
 
-        /** It was given out or put back once. */
+        /** Whether the real state tracks this message individually, for example because it was leased or returned. */
         boolean known;
 
         /** When it expires unless it is leased then; 0 for never. */
         long expires;
 
-        /** Its own, to begin again when it is requeued; -1 if it has none. */
+        /** The message's own TTL, restarted by a requeue; -1 if it has none. */
         long timeToLive = -1;
 
         MessageBody error;
@@ -80,13 +85,13 @@ final class PlainModel {
         final long uid;
         final TreeMap<Long, Message> messages = new TreeMap<>();
 
-        /** What was taken and may come back. */
+        /** Taken messages that may be returned. */
         final TreeMap<Long, Message> out = new TreeMap<>();
 
-        /** By which delivery a message was ended. */
+        /** The delivery that acknowledged each message. */
         final Map<Long, Long> acked = new HashMap<>();
 
-        /** When it was, by the id of the message. */
+        /** The time of the ack, by message id. */
         final Map<Long, Long> ackedAt = new HashMap<>();
 
         final Map<Setting, Long> settings = new EnumMap<>(Setting.class);
@@ -116,7 +121,7 @@ final class PlainModel {
             return settings.get(setting);
         }
 
-        /** Ready, and no other message of its group is older or held. */
+        /** Whether the message is ready and no other message of its group is older or leased. */
         boolean canBeHad(Message message) {
             String group = message.content.group();
             return message.state == StoredState.READY
@@ -137,7 +142,7 @@ final class PlainModel {
                     .toList();
         }
 
-        /** The first that was never given out. */
+        /** Returns the id of the first untracked message. */
         long firstFresh() {
             return messages.values().stream()
                     .filter(message -> !message.known)
@@ -168,14 +173,14 @@ final class PlainModel {
         this.mistake = mistake;
     }
 
-    /** The cluster began from backups. */
+    /** Simulates a restore from backups. */
     void restored() {
         uids += LOST;
         floor += LOST;
         queues.values().forEach(queue -> queue.nextId += LOST);
     }
 
-    /** An entry comes: what has ended by now ends. */
+    /** Advances to a new entry and expires everything that is due. */
     void pass(long newIndex, long newTime) {
         index = newIndex;
         time = newTime;
@@ -210,7 +215,7 @@ final class PlainModel {
         }
     }
 
-    /** A lease or a delay is over. */
+    /** Ends a lease or a delay. */
     private void end(PlainQueue queue, Message message, boolean failed) {
         long most = queue.set(Setting.MAX_DELIVERIES);
         message.until = 0;
@@ -234,7 +239,7 @@ final class PlainModel {
         queue.setAside++;
     }
 
-    /** The newest request of each client's session, and its answers by place. */
+    /** The latest request of each client session, and its results by position. */
     private final Map<Long, Long> requests = new HashMap<>();
 
     private final Map<Long, Map<Integer, Result>> answers = new HashMap<>();
@@ -474,7 +479,7 @@ final class PlainModel {
         return id;
     }
 
-    /** What was sent with a key, and when. */
+    /** A send with an idempotency key, and its time. */
     private record Keyed(long id, MessageBody content, PlainQueue queue, long time) {
         boolean isOver(long now) {
             return time + queue.set(Setting.DEDUPLICATION_WINDOW) <= now;
@@ -573,7 +578,7 @@ final class PlainModel {
         ack.sends()
                 .forEach(to -> wanted.computeIfAbsent(to.queue(), name -> new ArrayList<>())
                         .add(to.message()));
-        queue.messages.remove(done.id); // it leaves its room to what is sent
+        queue.messages.remove(done.id); // the acknowledged message frees capacity for the sends
         boolean full = wanted.keySet().stream()
                 .anyMatch(name -> queues.containsKey(name) && isFull(queues.get(name), wanted.get(name)));
         queue.messages.put(done.id, done);
@@ -653,7 +658,7 @@ final class PlainModel {
         return queue.ready();
     }
 
-    /** One run: until the ids or the bodies are no neighbours, or the next one is too much. */
+    /** Returns one run, which ends where ids or bodies stop being consecutive, or a limit is reached. */
     private List<Message> head(PlainQueue queue, int max, long maxBytes) {
         List<Message> run = new ArrayList<>();
         long bytes = 0;

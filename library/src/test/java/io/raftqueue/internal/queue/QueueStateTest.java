@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the host of the state relies on, beside the rules that the scripts tell. */
+/** The guarantees that the state's host relies on, beyond the rules covered by the scripts. */
 class QueueStateTest {
     private static final UUID NODE = new UUID(1, 1);
     private static final UUID OTHER = new UUID(-1, 1);
@@ -62,7 +62,7 @@ class QueueStateTest {
         assertThat(state.hash()).isEqualTo(hash);
     }
 
-    /** Members of a cluster that is upgraded: one restarts from a snapshot at each level, the other one never. */
+    /** During a rolling upgrade, one member restarts from a snapshot at each level and the other never restarts. */
     @Test
     void whoStartsFromASnapshotOfAnyLevelGoesOnAsTheOthers() {
         QueueState restarted = new QueueState();
@@ -148,10 +148,10 @@ class QueueStateTest {
             state.apply(1 + serial, 0, batch(serial), Changes.NONE);
         }
         assertThat(state.keptTakes(NODE))
-                .as("the first answer is no longer kept")
+                .as("the first result is no longer cached")
                 .containsExactly(new Result.Taken(uid, 5, 1));
         state.apply(100, 0, new CommandBatch(NODE, 2, 1, List.of(send)), Changes.NONE);
-        assertThat(state.keptTakes(NODE)).as("another start").isEmpty();
+        assertThat(state.keptTakes(NODE)).as("after a restart").isEmpty();
     }
 
     @Test
@@ -232,7 +232,7 @@ class QueueStateTest {
                 .isEqualTo(1);
     }
 
-    /** Each keeps a little, but the log has to keep it all. */
+    /** Each queue pins little, but the log must retain the total. */
     @Test
     void manyQueuesWithOneOldMessageEachAreWrittenAgainWhenTogetherTheyKeepMuch() {
         int queues = 50;
@@ -243,7 +243,7 @@ class QueueStateTest {
             apply(serial++, new DeliveryCommand.Lease(queue, 1, 0, 0, 7), Changes.NONE);
             apply(serial++, new Command.Take(queue, 99), Changes.NONE);
         }
-        // A long backlog is not written again for a few that left its middle, but does not hold up the others.
+        // A long backlog is not rewritten for a few deletions in its middle, and does not block the other queues.
         apply(serial++, new Command.SendAll("long", Collections.nCopies(5_000, EMPTY)), Changes.NONE);
         for (int id = 2; id <= 202; id++) {
             apply(serial++, new DeliveryCommand.Delete("long", id), Changes.NONE);
@@ -260,7 +260,7 @@ class QueueStateTest {
         assertThat(rewritten).isBetween(queues / 2, queues - 1);
     }
 
-    /** Each of them was exact before, and took 4 MB of heap. */
+    /** Without a shared budget each queue would be exact and take 4 MB of heap. */
     @Test
     void manyQueuesWithALimitOnBytesTakeNoMoreMemoryThanAFew() {
         int many = 12;
@@ -323,11 +323,11 @@ class QueueStateTest {
         apply(2, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
         apply(3, new Command.Purge("orders"), Changes.NONE);
 
-        assertThat(state.snapshot().length).isLessThan(before + 6_000); // the answers are kept for a while
+        assertThat(state.snapshot().length).isLessThan(before + 6_000); // the results stay cached for a while
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
 
-    /** One entry forgets only so many keys, so some of them are still there. */
+    /** One entry evicts a bounded number of keys, so some expired ones are still stored. */
     @Test
     void aKeyWhoseWindowWasOverStaysOver() {
         setWindow(1, 1_000);
@@ -349,7 +349,7 @@ class QueueStateTest {
                 .isEqualTo(second);
     }
 
-    /** As many as callers may hold at a time, and more. */
+    /** Uses more messages than callers may hold at once. */
     @Test
     void whatWasDeadAtAPurgeCanBeTakenAndGivenBackHoweverManyThereAre() {
         int many = 7_000;
@@ -411,7 +411,7 @@ class QueueStateTest {
         return new CommandBatch(NODE, 1, serial, List.of(new Command.DeleteQueue("nothing")));
     }
 
-    /** Answers of two kinds in turn, which no run makes shorter. */
+    /** Returns a batch with alternating result types, which run-length encoding cannot shrink. */
     private static CommandBatch wordy(long serial, int commands) {
         List<Command> turns = new ArrayList<>();
         for (int i = 0; i < commands / 2; i++) {

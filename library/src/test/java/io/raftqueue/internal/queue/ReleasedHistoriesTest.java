@@ -15,17 +15,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Batches as members of a release write them give the answers and the state that this release gave: an old log is
- * applied again, beside members that still run it. The numbers are those of the release. When this test fails, the code
- * is wrong, not the numbers: whatever shall change begins with a new level.
+ * Replaying a release's batches must yield the results and state that the release produced, because an old log is
+ * reapplied next to members that still run it. The checksums were recorded with that release. When this test fails, fix
+ * the code, not the checksums: any change in behaviour needs a new level.
  */
 class ReleasedHistoriesTest {
     private static final UUID[] NODES = {new UUID(1, 1), new UUID(2, 1), new UUID(-3, 1)};
 
     /**
-     * @param level the newest one that the release reads; the first batches are of level 1 if the seed is odd
-     * @param size of the largest takes and sends
-     * @param marks a checksum of all answers, and one of the state
+     * @param level the release's newest level; the first batches use level 1 if the seed is odd
+     * @param size the size of the largest takes and sends
+     * @param checksums a checksum of all results, and one of the state
      */
     @ParameterizedTest
     @CsvSource({
@@ -56,7 +56,7 @@ class ReleasedHistoriesTest {
         assertThat(new History(level, seed, size).play()).isEqualTo(marks);
     }
 
-    /** Its own random commands: those of other tests change with the newest rules. */
+    /** Has its own command generator, because those of other tests change with the newest rules. */
     private static final class History {
         private final int newest;
         private final int size;

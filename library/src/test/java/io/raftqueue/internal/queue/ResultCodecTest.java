@@ -12,7 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A run of results takes a few bytes, and no more memory than that until somebody wants the results. */
+/** A run of results takes a few bytes, and little more memory until its elements are accessed. */
 class ResultCodecTest {
     private static final int MOST = CommandCodec.MAX_COMMANDS;
 
@@ -26,7 +26,9 @@ class ResultCodecTest {
         List<Result> read = ResultCodec.decode(bytes);
         long allocated = threads.getCurrentThreadAllocatedBytes() - before;
         assertThat(read).hasSize(MOST);
-        assertThat(allocated).as("bytes for a list that was %d", bytes.length).isLessThan(10_000);
+        assertThat(allocated)
+                .as("bytes allocated to decode %d bytes", bytes.length)
+                .isLessThan(10_000);
     }
 
     @Test

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Acks can be repeated for 20 minutes, at a thousand a second and more, in a bounded memory. */
+/** Acks can be retried for 20 minutes, at a thousand per second and more, in bounded memory. */
 class SettledDeliveriesTest {
     private static final long MEMORY = 64 << 20;
     private static final long TWENTY_MINUTES = 1_200_000;
@@ -33,7 +33,7 @@ class SettledDeliveriesTest {
     private long index;
     private long time;
 
-    /** One delivery, and what became of it. */
+    /** One delivery and its outcome. */
     private static final class Told {
         final Tracked message;
         final long queue;
@@ -47,7 +47,7 @@ class SettledDeliveriesTest {
         }
     }
 
-    /** Some are leased for hours, some again and again, and hours may pass between two entries. */
+    /** Some messages are leased for hours, some repeatedly, and hours may pass between two entries. */
     @Test
     @Tag("slow")
     void anAckCanBeRepeatedForTwentyMinutesAndWhatWasNoneNeverCountsAsOne() {
@@ -76,7 +76,9 @@ class SettledDeliveriesTest {
                         last.acknowledgedAt = what > 1 ? time : -1;
                     }
                 }
-                int from = id % 10 == 0 ? 0 : Math.max(0, over.size() - 50); // all of them each time would take long
+                int from = id % 10 == 0
+                        ? 0
+                        : Math.max(0, over.size() - 50); // checking all of them every time would be slow
                 check(over.subList(from, over.size()), gone, "seed %d, message %d".formatted(seed, id));
                 if (id % 100 == 0) {
                     settled = read(written());
@@ -100,7 +102,9 @@ class SettledDeliveriesTest {
         }
     }
 
-    /** @param sends of each ack */
+    /**
+     * @param sends the number of sends with each ack
+     */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     @Tag("campaign")
@@ -121,14 +125,14 @@ class SettledDeliveriesTest {
             assertThat(settled.ended(1, oldest, entry(oldest) - 1)).isFalse();
         }
         assertThat(most)
-                .as("bytes that one needs at once: to copy megabytes would hold up all other commands")
+                .as("peak allocation per ack: copying megabytes would stall all other commands")
                 .isLessThan(200_000);
         assertThat(arrayBytes()).isBetween(1L << 20, MEMORY);
         byte[] written = written();
         assertThat(written.length).isLessThan(20 << 20);
         settled = read(written);
         assertThat(Arrays.equals(written(), written))
-                .as("its snapshot is all of it")
+                .as("the snapshot round-trips")
                 .isTrue();
         assertThat(settled.ended(1, id, entry(id))).isTrue();
         assertThat(settled.sent(1, new Delivery(id, entry(id))) == null).isEqualTo(sends == 0);
@@ -136,12 +140,12 @@ class SettledDeliveriesTest {
         pass(TWENTY_MINUTES + 120_000);
         int full = settled.size();
         pass(1_000);
-        assertThat(full - settled.size()).as("forgotten with one entry").isBetween(1, 5_000);
+        assertThat(full - settled.size()).as("records evicted by one entry").isBetween(1, 5_000);
         for (int entry = 0; entry < 3_000; entry++) {
             pass(1_000);
         }
         assertThat(settled.size()).isZero();
-        assertThat(arrayBytes()).as("when nothing is known any more").isLessThan(100_000);
+        assertThat(arrayBytes()).as("after all records are evicted").isLessThan(100_000);
     }
 
     private static long entry(long id) {
@@ -181,7 +185,10 @@ class SettledDeliveriesTest {
         assertThat(settled.ended(2, 1, 1)).as("in another queue").isTrue();
     }
 
-    /** A purge settles a million neighbours with one command, and a new level takes over as many: all others wait. */
+    /**
+     * A purge settles a million consecutive messages in one command, and a level upgrade converts as many, while all
+     * other commands wait.
+     */
     @Test
     @Tag("slow")
     void neighboursAreFoundWithoutASearchForEachOne() {
@@ -191,7 +198,7 @@ class SettledDeliveriesTest {
             compared[0]++;
             return Integer.compare(place, other);
         });
-        for (int first : new int[] {0, 2 * many, many}) { // the last ones come between the others
+        for (int first : new int[] {0, 2 * many, many}) { // the last range is inserted between the other two
             for (int place = first; place < first + many; place++) {
                 assertThat(sorted.find(place)).isEqualTo(-1);
                 sorted.add(place);
@@ -206,7 +213,7 @@ class SettledDeliveriesTest {
             }
         }
         assertThat(sorted.isEmpty()).isTrue();
-        assertThat(compared[0] / (6 * many)).as("comparisons for each").isLessThan(5);
+        assertThat(compared[0] / (6 * many)).as("comparisons per operation").isLessThan(5);
     }
 
     private void pass(long millis) {
@@ -230,7 +237,7 @@ class SettledDeliveriesTest {
         return read;
     }
 
-    /** What all arrays take in which they are kept. */
+    /** Returns the total size of the arrays that store the records. */
     private long arrayBytes() {
         long bytes = 8L * settled.records.pieces.length;
         for (long[] piece : settled.records.pieces) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The replicated state in a snapshot. */
+/** The fuzz target for state snapshots. */
 public final class StateFuzzTargets {
     private StateFuzzTargets() {}
 
@@ -21,7 +21,7 @@ public final class StateFuzzTargets {
                 seeds,
                 bytes -> {
                     byte[] written = StateSnapshot.write(StateSnapshot.read(bytes, Rules::of));
-                    return InterimLevels.has(bytes[0]) ? bytes : written; // these are not written any more
+                    return InterimLevels.has(bytes[0]) ? bytes : written; // interim levels are no longer written
                 },
                 MalformedBytesException.class);
     }

@@ -25,8 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Random batches of three members, with repetitions, gaps and restarts, against a plain model. A second state is
- * replaced by a restored snapshot of itself after every step and must never differ. Seeded: -Dseed=N plays one.
+ * Compares the state with a reference model on random batches from three members, with duplicates, gaps and restarts. A
+ * second state is restored from its own snapshot after every step and must never diverge. Use -Dseed=N to run a single
+ * seed.
  */
 class StateModelTest {
     private static final int MAX_QUEUES = 4;
@@ -49,21 +50,21 @@ class StateModelTest {
             }
         }
         assertThat(one != null || tried.containsAll(List.of(GoldenCommandsTest.commands())))
-                .as("a new command belongs into Run.command(); there are only %s", tried)
+                .as("add the new command to Run.command(); it generated only %s", tried)
                 .isTrue();
     }
 
-    /** First those that notice what few others do. */
+    /** Starts with the seeds that detect bugs that few others do. */
     private static LongStream seeds(int most) {
         return LongStream.concat(LongStream.of(19, 16, 17, 7), LongStream.range(0, most));
     }
 
-    /** These stories would notice each of these defects in the state, were it there. */
+    /** The scenarios would detect each of these bugs if the real state had it. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("slow")
     void aWrongRuleIsNoticed(Mistake mistake) {
-        assertThat(seeds(40)).as("seeds that notice it").anyMatch(seed -> {
+        assertThat(seeds(40)).as("seeds that detect it").anyMatch(seed -> {
             try {
                 new Run(seed, mistake).play();
                 return false;
@@ -74,8 +75,8 @@ class StateModelTest {
     }
 
     /**
-     * One entry ends, forgets and remembers only so much. Stories are too short for the usual limits, so here they are tiny: whoever
-     * gets beyond them must not notice.
+     * The work per entry and the retained records are bounded. The scenarios are too short to reach the default limits,
+     * so this uses tiny ones: exceeding them must not be observable.
      */
     @Test
     void nobodyNoticesTheLimitsOfOneEntry() {
@@ -89,12 +90,12 @@ class StateModelTest {
         }
     }
 
-    /** The rules of the second release, which lost something beyond these limits. */
+    /** Uses the level 5 rules, which lose information beyond these limits. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RIGHT")
     @Tag("slow")
     void aRuleThatLosesSomethingBeyondALimitIsNoticed(TinyLimits rules) {
-        assertThat(seeds(100)).as("seeds that notice it").anyMatch(seed -> {
+        assertThat(seeds(100)).as("seeds that detect it").anyMatch(seed -> {
             try {
                 new Run(seed, Mistake.NONE, rules).play();
                 return false;
@@ -137,7 +138,7 @@ class StateModelTest {
         }
     }
 
-    /** One story. Batches go through their wire format. */
+    /** One scenario. Batches pass through the wire format. */
     private static final class Run implements Changes {
         private final Random random;
         private final PlainModel model;
@@ -148,17 +149,17 @@ class StateModelTest {
         private final long[] requests = {1, 1, 1};
         private final List<List<Sent>> sent = List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
 
-        /** What the changes told: the bodies that wait, by body queue and number, and the figures by name. */
+        /** Built from the reported changes: the live bodies by body queue and number, and the stats by queue name. */
         private final Map<List<Long>, MessageBody> bodies = new HashMap<>();
 
         private final Map<String, QueueFigures> figures = new TreeMap<>();
-        /** All deliveries there were, by the queue's uid. */
+        /** All deliveries so far, by queue uid. */
         private final Map<Long, List<DeliveryCommand.Delivery>> given = new HashMap<>();
 
         private byte[] encoded = new byte[0];
         private long index;
 
-        /** Whether nothing happens for minutes now and then: acks must be known that long. */
+        /** Whether the scenario occasionally idles for minutes, to test how long acks are retained. */
         private final boolean rests;
 
         private long pauses;
@@ -219,7 +220,9 @@ class StateModelTest {
             sent.get(member).add(new Sent(epochs[member], bytes, expected));
         }
 
-        /** One entry may not end all that is over; the next ones come at the same time. */
+        /**
+         * Applies entries with the same timestamp until nothing is due, because one entry may not expire everything.
+         */
         private void passAll() {
             while (state.due(time()) != null) {
                 Command pass = new DeliveryCommand.PassTime("none");
@@ -287,7 +290,7 @@ class StateModelTest {
             return outcome;
         }
 
-        /** Passes all calls on. */
+        /** Returns a proxy that records all calls and forwards them. */
         private static Changes writtenDown(List<String> calls, Changes to) {
             return (Changes) Proxy.newProxyInstance(
                     Changes.class.getClassLoader(), new Class<?>[] {Changes.class}, (proxy, method, arguments) -> {
@@ -313,7 +316,7 @@ class StateModelTest {
             Map<Long, Long> first = new HashMap<>();
             bodies.keySet().forEach(body -> first.merge(body.get(0), body.get(1), Math::min));
             assertThat(wanted())
-                    .as("the log may free the first of each body queue as soon as nobody wants it")
+                    .as("the head of each body queue is released as soon as it is unused")
                     .containsAll(first.entrySet().stream()
                             .map(each -> List.of(each.getKey(), each.getValue()))
                             .toList());
@@ -347,7 +350,7 @@ class StateModelTest {
             return wanted;
         }
 
-        /** So few messages wait here that bytes and times are exact. */
+        /** The backlog is short enough here for bytes and times to be exact. */
         private static QueueFigures plainFigures(String name, PlainModel.PlainQueue queue) {
             List<PlainModel.Message> ready = queue.in(state -> state == StoredState.READY);
             List<PlainModel.Message> toBeHad = queue.ready();
@@ -422,7 +425,7 @@ class StateModelTest {
             return new CommandBatch(node(member), epochs[member], serial, commands);
         }
 
-        /** Some come from clients, and some of these again. */
+        /** Returns a random command. Some are client commands, and some of those are retries. */
         private Command command() {
             if (random.nextInt(6) > 0) {
                 return plainCommand();
@@ -485,14 +488,14 @@ class StateModelTest {
             };
         }
 
-        /** Mostly as the settings of its queue say. */
+        /** Returns a message that usually has the queue's default delay and TTL. */
         private SendingCommand.Sending timed() {
             MessageBody message = plain();
             boolean own = message.sentAtMillis() < 2;
             return new SendingCommand.Sending(message, own ? 300 : -1, own ? 600 : -1);
         }
 
-        /** Few contents, so that a repetition is often the same. */
+        /** Has few distinct contents, so that a retry often matches the original. */
         private MessageBody plain() {
             return new MessageBody(new byte[random.nextInt(3) / 2], "text/plain", Map.of(), random.nextInt(9), null);
         }
@@ -529,10 +532,13 @@ class StateModelTest {
                     : ids.get(random.nextInt(ids.size()));
         }
 
-        /** Deliveries there were, some of them over for long. But an ack may be forgotten after 20 minutes. */
+        /**
+         * Returns past deliveries, some of them long finished, but none acknowledged over 20 minutes ago, which may
+         * have been evicted.
+         */
         private List<DeliveryCommand.Delivery> deliveries(String name) {
             PlainModel.PlainQueue queue = model.queues.get(name);
-            long next = time() + 30; // no batch comes later after this one
+            long next = time() + 30; // an upper bound on the time of the next batch
             List<DeliveryCommand.Delivery> all = queue == null
                     ? List.of()
                     : given.getOrDefault(queue.uid, List.of()).stream()
@@ -577,7 +583,7 @@ class StateModelTest {
             return random.nextInt(4) == 0 ? null : Long.valueOf(random.nextInt(3) * step);
         }
 
-        /** Mostly what was taken, and sometimes what will come, or from another life of the queue. */
+        /** Mostly returns taken messages, but sometimes an id not yet sent, or uses the uid of another queue. */
         private Command putBack(String name) {
             PlainModel.PlainQueue queue = model.queues.get(name);
             TreeMap<Long, MessageBody> back = new TreeMap<>();

@@ -19,9 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plays one script against a state. The script's own words are explained in {@code scripts/README.txt}. The state is
- * replaced by a restored snapshot of itself before every line, so each script is a test of the snapshot too; commands
- * go through their wire format.
+ * Runs one script against a state; {@code scripts/README.txt} describes the syntax. The state is restored from its own
+ * snapshot before every line, so each script also tests snapshots. Commands pass through the wire format.
  */
 final class StateScript implements Changes {
     private static final Pattern SENDING =
@@ -30,10 +29,10 @@ final class StateScript implements Changes {
     private QueueState state = new QueueState(4);
     private long index;
 
-    /** By how much the clock is ahead of the number of the batch. */
+    /** The offset in milliseconds of cluster time from its default of one second per batch. */
     private long ahead;
 
-    /** By how many seconds the clocks of those who send are ahead of the cluster's time. */
+    /** The offset in seconds of the senders' clocks from cluster time. */
     private long clocksAhead;
 
     private String node = "n1";
@@ -45,7 +44,7 @@ final class StateScript implements Changes {
     private final Map<String, QueueFigures> told = new TreeMap<>();
     private final Set<Class<?>> played = new HashSet<>();
 
-    /** What the state answers to one line of the script. */
+    /** Executes one line of the script and returns its result. */
     String play(String line) {
         state = QueueState.restore(state.snapshot());
         List<String> words = List.of(line.split(" +"));
@@ -96,7 +95,7 @@ final class StateScript implements Changes {
         return apply(batch);
     }
 
-    /** A batch of the start before the present one. */
+    /** Applies a batch from the member's previous epoch. */
     private String ghost(String command) {
         return apply(encode(epoch() - 1, 1, List.of(command)));
     }
@@ -132,7 +131,7 @@ final class StateScript implements Changes {
         return CommandCodec.encode(new CommandBatch(level, uuid(node), epoch, serial, parsed));
     }
 
-    /** Which commands there were. */
+    /** Returns the command types that the script used. */
     Set<Class<?>> played() {
         return played;
     }
@@ -207,7 +206,7 @@ final class StateScript implements Changes {
         };
     }
 
-    /** TEXT, and perhaps =GROUP, :KEY, ~TTL, +DELAY */
+    /** Parses TEXT, optionally followed by =GROUP, :KEY, ~TTL, +DELAY. */
     private SendingCommand.Sending sending(String word) {
         Matcher parts = SENDING.matcher(word);
         if (!parts.matches()) {
@@ -225,7 +224,7 @@ final class StateScript implements Changes {
                 parts.group(4) == null ? -1 : 1_000 * Long.parseLong(parts.group(4)));
     }
 
-    /** NAME=VALUE … */
+    /** Parses NAME=VALUE pairs. */
     private static Map<Setting, Long> settings(String[] words) {
         Map<Setting, Long> settings = new EnumMap<>(Setting.class);
         for (int i = 2; i < words.length; i++) {
@@ -240,7 +239,7 @@ final class StateScript implements Changes {
         return figures == null ? 1 : figures.uid();
     }
 
-    /** ID@BATCH,… */
+    /** Parses a comma-separated list of ID@BATCH. */
     private static List<DeliveryCommand.Delivery> deliveries(String word) {
         return Arrays.stream(word.split(","))
                 .map(each -> each.split("@"))
@@ -248,7 +247,9 @@ final class StateScript implements Changes {
                 .toList();
     }
 
-    /** @param words seconds of delay, - for the setting, and the text of the error may follow */
+    /**
+     * @param words may end with the delay in seconds (- for the queue's setting) and the error text
+     */
     private Command nack(String[] words, DeliveryCommand.Ending ending) {
         long delay = words.length < 4 || words[3].equals("-") ? -1 : 1_000 * Long.parseLong(words[3]);
         return new DeliveryCommand.Nack(

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** The rules of the queue as scripts: {@code scripts/*.txt}, each line an operation and the answer it must get. */
+/** Runs the queue's rules as scripts: each line in {@code scripts/*.txt} is an operation and its expected result. */
 class StateScriptsTest {
     private static final String ARROW = "=>";
 
@@ -37,18 +37,18 @@ class StateScriptsTest {
         return scripts;
     }
 
-    /** Whoever adds a command shows there what it does. */
+    /** A new command must be demonstrated in a script. */
     @Test
     void everyCommandIsInAScript() throws IOException, URISyntaxException {
         Set<Class<?>> played = new HashSet<>();
         for (Path script : files()) {
             played.addAll(play(script));
         }
-        played.add(DeliveryCommand.Rewrite.class); // changes nothing that a script could show
+        played.add(DeliveryCommand.Rewrite.class); // has no effect that a script could show
         assertThat(played).containsExactlyInAnyOrder(GoldenCommandsTest.commands());
     }
 
-    /** Gives the commands that were in it. */
+    /** Runs a script and returns the command types that it used. */
     private static Set<Class<?>> play(Path file) {
         StateScript script = new StateScript();
         List<String> surprises = new ArrayList<>();
