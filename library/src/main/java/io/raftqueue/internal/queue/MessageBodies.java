@@ -13,7 +13,7 @@ final class MessageBodies {
     /** The primary bodies, stored under the queue's uid and numbered by message id: see {@link #number}. */
     final BodyQueue withMessages;
 
-    /** See {@link MessageRange#skipped}. */
+    /** See {@link MessageIdRange#skipped}. */
     private final IdRuns skipped;
 
     final LaterBodies later;

@@ -41,7 +41,7 @@ import java.util.function.IntFunction;
  *              signed newest sentAt; each bucket:
  *              varint messages, varint bytes, (5) if several or partial: varint bytes of the largest,
  *              signed sentAt of its first message minus that of the previous bucket
- *              (6) skipped ids: see {@link MessageRange#skipped}, as {@link IdRuns#writeRuns} writes them
+ *              (6) skipped ids: see {@link MessageIdRange#skipped}, as {@link IdRuns#writeRuns} writes them
  *              (5) the other settings in the order of {@link io.raftqueue.internal.queue.Setting}
  *              (5) returnable ids: see {@link ReturnableIds#write}; varint counts of returned, acked, redelivered,
  *              dead-lettered, expired
@@ -49,7 +49,7 @@ import java.util.function.IntFunction;
  *              minus 1, bytes; secondary bodies: varint uid; if it is not 0: varint next body, then the same, and (6)
  *              {@link MovedBodies#write}
  *              (5) tracked messages: see {@link TrackedMessages#write}
- *              (5) the holes and expiry times of the range: see {@link MessageRange#write}
+ *              (5) the holes and expiry times of the range: see {@link MessageIdRange#write}
  * </pre>
  */
 final class StateSnapshot {
