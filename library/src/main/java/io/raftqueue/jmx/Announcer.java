@@ -6,7 +6,7 @@ import javax.management.Notification;
 import javax.management.NotificationBroadcasterSupport;
 import javax.management.ObjectName;
 
-/** Sends the notifications of one bean; their types begin with {@code io.raftqueue.}. */
+/** Emits the notifications of one bean; their types start with {@code io.raftqueue.}. */
 final class Announcer extends NotificationBroadcasterSupport {
     private static final String PREFIX = "io.raftqueue.";
 

@@ -16,14 +16,14 @@ import javax.management.ReflectionException;
 import javax.management.StandardEmitterMBean;
 import org.jspecify.annotations.Nullable;
 
-/** An MXBean that takes its texts from the {@link Description}s of its interface. */
+/** An MXBean that takes its descriptions from the {@link Description} annotations of its interface. */
 final class DescribedBean extends StandardEmitterMBean {
 
     <B> DescribedBean(B bean, Class<B> type, NotificationBroadcasterSupport notifications) {
         super(bean, type, true, notifications);
     }
 
-    /** Attributes and operations by name: reflection has an order of its own, and consoles show what they get. */
+    /** Sorts attributes and operations by name, because reflection order is arbitrary and consoles do not sort. */
     @Override
     public MBeanInfo getMBeanInfo() {
         MBeanInfo info = super.getMBeanInfo();
@@ -41,7 +41,7 @@ final class DescribedBean extends StandardEmitterMBean {
                 info.getDescriptor());
     }
 
-    /** Refuses null and empty arguments by name: consoles pass them for fields that were left empty. */
+    /** Rejects null and blank arguments, naming the parameter. Consoles pass them for fields left empty. */
     @Override
     public @Nullable Object invoke(String operation, @Nullable Object[] arguments, String[] types)
             throws MBeanException, ReflectionException {

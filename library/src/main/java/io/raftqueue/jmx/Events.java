@@ -8,14 +8,14 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a node's events as JMX notifications. Their message says everything, so any console can show it. */
+/** Publishes a node's events as JMX notifications. Each message is self-contained, so any console can display it. */
 final class Events implements NodeListener {
     private final String node;
     private final Runnable whenQueuesChanged;
     private final Consumer<String> whenQueueFull;
     final Announcer announcer;
 
-    /** For the one thread that tells events. */
+    /** Confined to the event thread. */
     private String toldMembers = "";
 
     Events(String node, Runnable whenQueuesChanged, Consumer<String> whenQueueFull) {
@@ -25,11 +25,11 @@ final class Events implements NodeListener {
         this.announcer = new Announcer(
                 node,
                 Announcer.info("role", "This node's role changed"),
-                Announcer.info("leader", "This node learnt of another leader, or knows of none now"),
+                Announcer.info("leader", "The leader changed, or is no longer known"),
                 Announcer.info("members", "The membership changed"),
-                Announcer.info("queue.full", "A send was refused because a queue is at its limit"),
-                Announcer.info("disk", "The disk is nearly full, or has room again"),
-                Announcer.info("failed", "This node stopped for good"));
+                Announcer.info("queue.full", "A send was rejected because a queue is at its limit"),
+                Announcer.info("disk", "The disk is nearly full, or has free space again"),
+                Announcer.info("failed", "This node failed permanently"));
     }
 
     @Override
@@ -51,7 +51,8 @@ final class Events implements NodeListener {
         String now = members.stream()
                 .map(member -> member.id() + "=" + member.raftAddress() + (member.voter() ? "" : " (learner)"))
                 .collect(Collectors.joining(", ", "members are ", ""));
-        if (!now.equals(toldMembers)) { // a change is an event when it is in the log, and another one once it holds
+        if (!now.equals(
+                toldMembers)) { // a change raises one event when it is appended and another when it is committed
             toldMembers = now;
             announcer.tell("members", now);
         }
@@ -64,7 +65,7 @@ final class Events implements NodeListener {
 
     @Override
     public void queueFull(String queue) {
-        announcer.tell("queue.full", "queue " + queue + " is full: sends are refused");
+        announcer.tell("queue.full", "queue " + queue + " is full: sends are rejected");
         whenQueueFull.accept(queue);
     }
 
@@ -75,6 +76,6 @@ final class Events implements NodeListener {
 
     @Override
     public void failed(Throwable cause) {
-        announcer.tell("failed", node + " stopped for good: " + cause);
+        announcer.tell("failed", node + " failed permanently: " + cause);
     }
 }

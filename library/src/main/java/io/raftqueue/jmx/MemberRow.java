@@ -5,9 +5,9 @@ import io.raftqueue.MemberStatus;
 /**
  * A row of {@link NodeMXBean#getMembers}.
  *
- * @param role as people read it; Unreachable when this node does not hear the member
- * @param lag log entries that the member lacks; -1 when unknown
- * @param lastContactMillis time since this node last received a message from it; -1 when unknown
+ * @param role the display name of the role; Unreachable if this node has lost contact with the member
+ * @param lag the number of log entries that the member is behind; -1 if unknown
+ * @param lastContactMillis the time since this node last received a message from the member; -1 if unknown
  */
 public record MemberRow(
         String id,

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
  * A row of {@link QueueMXBean#browse}.
  *
  * @param state ready, leased, delayed or dead
- * @param deliveries how often it was leased
+ * @param deliveries the number of times it was leased
  * @param member the member that delivered it last
- * @param until when its lease or delay ends
- * @param reason why it is dead: failed too often, rejected or expired
- * @param error the error that its last worker gave
- * @param contentType as its sender gave it
- * @param key the key of its send; empty when it had none, like all that follows
- * @param group the group in which it is delivered in order
- * @param headers as its sender gave them
- * @param payload the text, or Base64 if it is not UTF-8; cut after 1,000 characters
+ * @param until when its lease or delay expires
+ * @param reason why it was dead-lettered: too many failures, rejected or expired
+ * @param error the error reported by its last worker
+ * @param contentType the content type set by the sender
+ * @param key the idempotency key; empty if there is none, like the following fields
+ * @param group the group within which it is delivered in order
+ * @param headers the headers set by the sender
+ * @param payload the text, or Base64 if it is not UTF-8; truncated to 1,000 characters
  */
 public record MessageRow(
         long id,
@@ -42,27 +42,27 @@ public record MessageRow(
         int bytes,
         String payload) {
     private static final int LONGEST = 1_000;
-    /** How the group is stored. */
+    /** The header that stores the group. */
     private static final String GROUP = ":group";
 
     /**
-     * A ready message.
+     * Creates a row for a ready message.
      *
-     * @deprecated for programs written for the first release
+     * @deprecated kept for compatibility with the first release
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // users need no annotations of Error Prone
+    @SuppressWarnings("InlineMeSuggester") // avoids a dependency on Error Prone annotations for users
     public MessageRow(long id, String sentAt, String contentType, String headers, int bytes, String payload) {
         this(id, "ready", 0, "", "", "", "", sentAt, contentType, headers, bytes, payload);
     }
 
     /**
-     * Without key and group.
+     * Creates a row without key and group.
      *
-     * @deprecated for programs written for the second release
+     * @deprecated kept for compatibility with the second release
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // users need no annotations of Error Prone
+    @SuppressWarnings("InlineMeSuggester") // avoids a dependency on Error Prone annotations for users
     public MessageRow(
             long id,
             String state,

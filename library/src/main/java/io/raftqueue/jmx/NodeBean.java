@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link NodeMXBean} by the public API. */
+/** Implements {@link NodeMXBean} on top of the public API. */
 record NodeBean(RaftNode node) implements NodeMXBean {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -215,19 +215,19 @@ record NodeBean(RaftNode node) implements NodeMXBean {
         JoinOutcome outcome = PlainErrors.join(() -> node.join(id, address, TIMEOUT));
         return outcome == JoinOutcome.VOTER
                 ? id + " is a voter"
-                : id + " is still catching up; it becomes a voter by itself";
+                : id + " is still catching up; it becomes a voter automatically";
     }
 
     @Override
     public String remove(String id) {
         PlainErrors.join(() -> node.remove(id, false, TIMEOUT));
-        return id + " is no member any more";
+        return id + " is no longer a member";
     }
 
     @Override
     public String lead(String id) {
         PlainErrors.join(() -> node.lead(id, TIMEOUT));
-        return id + " leads";
+        return id + " is the leader";
     }
 
     @Override

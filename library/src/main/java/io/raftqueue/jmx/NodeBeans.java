@@ -29,10 +29,10 @@ public final class NodeBeans implements AutoCloseable {
     private final RaftNode node;
     private final Registry registry = new Registry();
     private final Events events;
-    /** Registers the beans of queues, and counts for their rates. */
+    /** Registers the queue beans and samples their rates. */
     private final ScheduledExecutorService thread;
 
-    /** Whether the beans will be compared with the queues soon. */
+    /** Whether a sync of the beans with the queues is scheduled. */
     private final AtomicBoolean asked = new AtomicBoolean();
 
     @GuardedBy("this")
@@ -44,7 +44,7 @@ public final class NodeBeans implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    /** A queue's bean, with the name that it has. */
+    /** A registered queue bean and its name. */
     private record Shown(ObjectName name, QueueBean bean, Announcer announcer) {}
 
     private NodeBeans(RaftNode node) {
@@ -78,12 +78,13 @@ public final class NodeBeans implements AutoCloseable {
     private synchronized void count() {
         try {
             queues.values().forEach(shown -> shown.bean().count());
-        } catch (RuntimeException | Error e) { // such as a moment without memory: otherwise this would be the last time
-            LOG.warn("the rates of queues could not be counted, and are again in a second", e);
+        } catch (RuntimeException
+                | Error e) { // such as a transient OutOfMemoryError; throwing would cancel the periodic task
+            LOG.warn("could not sample the queue rates; retrying in a second", e);
         }
     }
 
-    /** However many queues come and go, their beans follow a few times a second: temporary ones need none. */
+    /** Debounces the sync to a few times a second, so that short-lived queues are never registered. */
     private synchronized void queuesChanged() {
         if (!closed && asked.compareAndSet(false, true)) {
             var unused = thread.schedule(this::followQueues, SOON_MILLIS, TimeUnit.MILLISECONDS);
@@ -91,7 +92,7 @@ public final class NodeBeans implements AutoCloseable {
     }
 
     private synchronized void followQueues() {
-        asked.set(false); // first: what changes from now on may be missed below
+        asked.set(false); // clear first, because the code below may miss later changes
         if (closed || name == null) {
             return;
         }
@@ -112,7 +113,7 @@ public final class NodeBeans implements AutoCloseable {
     @GuardedBy("this")
     private void show(String queue, String beanName) {
         var announcer = new Announcer(
-                queue, Announcer.info("queue.full", "A send was refused because the queue is at its limit"));
+                queue, Announcer.info("queue.full", "A send was rejected because the queue is at its limit"));
         var bean = new QueueBean(node, queue);
         ObjectName registered = registry.register(new DescribedBean(bean, QueueMXBean.class, announcer), beanName);
         if (registered != null) {
@@ -128,11 +129,11 @@ public final class NodeBeans implements AutoCloseable {
             shown = queues.get(queue);
         }
         if (shown != null) {
-            shown.announcer().tell("queue.full", "queue " + queue + " is full: sends are refused");
+            shown.announcer().tell("queue.full", "queue " + queue + " is full: sends are rejected");
         }
     }
 
-    /** Has the {@code instance} of its node, to tell nodes of the same name apart. */
+    /** Includes the node's {@code instance} key, to distinguish nodes with the same name. */
     private static String queueName(ObjectName node, String queue) {
         String instance = node.getKeyProperty("instance");
         return "io.raftqueue:type=Queue,node=" + node.getKeyProperty("node") + ",name=" + Registry.value(queue)

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A node in JMX: {@code io.raftqueue:type=Node,node=<id>}. Reading an attribute asks no other node and never blocks,
- * with or without a majority. Unknown numbers are -1 or NaN.
+ * A node in JMX: {@code io.raftqueue:type=Node,node=<id>}. Reading an attribute is local and never blocks, with or
+ * without a majority. Unknown values are -1 or NaN.
  */
 @Description("A member of a RaftQueue cluster: its role, its view of the others, and operations on the membership")
 public interface NodeMXBean {
@@ -18,7 +18,7 @@ public interface NodeMXBean {
     @Description("The role of this node: Leader, Follower, Candidate, Learner or Shutdown")
     String getRole();
 
-    @Description("The name of the leader; empty while this node knows of none")
+    @Description("The name of the leader; empty if none is known")
     String getLeader();
 
     @Description("The current Raft term; it grows with every election")
@@ -33,16 +33,16 @@ public interface NodeMXBean {
     @Description("The last entry of this node's log, committed or not")
     long getLastLogIndex();
 
-    @Description("All members in one line; the leader has a star, followers their lag where it is known")
+    @Description("All members in one line; the leader is starred, and followers show their lag if it is known")
     String getSummary();
 
     @Description("All members as a table; only the leader knows the lag")
     List<MemberRow> getMembers();
 
-    @Description("The answer of GET /stats, with strings as values")
+    @Description("The response of GET /stats, with string values")
     Map<String, String> getStats();
 
-    @Description("All figures of this node, by their names in GET /metrics")
+    @Description("All metrics of this node, by their names in GET /metrics")
     Map<String, Double> getFigures();
 
     @Description("Whether this node can serve requests now")
@@ -54,46 +54,46 @@ public interface NodeMXBean {
     @Description("The last error; empty when there was none")
     String getLastError();
 
-    @Description("Whether this node stopped for good, after an I/O error or because of a damaged log: restart it")
+    @Description("Whether this node has failed permanently, after an I/O error or because of a corrupt log: restart it")
     boolean isFailed();
 
-    @Description("How many queues there are")
+    @Description("The number of queues")
     int getQueueCount();
 
-    @Description("Median time to commit of this node's recent commands, in milliseconds")
+    @Description("Median commit latency of this node's recent commands, in milliseconds")
     double getCommitP50Millis();
 
-    @Description("99th percentile of the time to commit of this node's recent commands, in milliseconds")
+    @Description("99th percentile commit latency of this node's recent commands, in milliseconds")
     double getCommitP99Millis();
 
-    @Description("Median time of the recent fsyncs of the log, in milliseconds")
+    @Description("Median latency of recent log fsyncs, in milliseconds")
     double getFsyncP50Millis();
 
-    @Description("99th percentile of the recent fsync times of the log, in milliseconds")
+    @Description("99th percentile latency of recent log fsyncs, in milliseconds")
     double getFsyncP99Millis();
 
-    @Description("Milliseconds since the running fsync began; 0 when none runs")
+    @Description("Milliseconds since the current fsync started; 0 if none is running")
     long getFsyncRunningMillis();
 
-    @Description("Age of these attributes in milliseconds: it grows while the disk does not answer")
+    @Description("Age of these attributes in milliseconds: it grows while the disk is stalled")
     long getStatusAgeMillis();
 
-    @Description("Members that have a vote")
+    @Description("The number of voters")
     long getVoters();
 
-    @Description("Members that have a vote and are up, this node included")
+    @Description("The number of reachable voters, including this node")
     long getVotersReachable();
 
-    @Description("Members that this node sends a snapshot to, because they lack more than the log holds")
+    @Description("Members to which this node is sending a snapshot, because they are behind the start of the log")
     long getTransfers();
 
-    @Description("Bytes of snapshots that these members have received so far")
+    @Description("Snapshot bytes that these members have received so far")
     long getTransferBytes();
 
-    @Description("Bytes that the log takes on disk")
+    @Description("Size of the log on disk, in bytes")
     long getLogBytes();
 
-    @Description("Entries in the log since its snapshot")
+    @Description("Log entries since the last snapshot")
     long getLogEntries();
 
     @Description("The last entry that the newest snapshot covers; 0 without a snapshot")
@@ -103,20 +103,21 @@ public interface NodeMXBean {
     long getDiskFreeBytes();
 
     @Description(
-            "Bytes that must stay free: with less on the leader or a majority, sends are refused; 0 turns the check"
-                    + " off")
+            "Minimum free bytes: with less on the leader or a majority, sends are rejected; 0 disables " + "the check")
     long getDiskWatermarkBytes();
 
-    @Description("Why sends are refused while receives go on, such as nearly full disks; empty when they are accepted")
+    @Description("Why sends are rejected while receives still work, such as nearly full disks; empty if sends are "
+            + "accepted")
     String getSendsRefused();
 
-    @Description("Requests of this node's callers without an answer yet")
+    @Description("Requests in flight from this node's callers")
     long getPendingRequests();
 
-    @Description("Whole days until this node's certificate expires, negative afterwards; -1 also without certificates")
+    @Description("Whole days until this node's certificate expires, negative once it has expired; also -1 without "
+            + "certificates")
     long getCertificateDaysLeft();
 
-    @Description("Connections of other members that came without TLS; -1 if this node has no certificates")
+    @Description("Connections from other members without TLS; -1 if this node has no certificates")
     long getPlainConnections();
 
     @Description("Adds the node at a Raft address to the cluster; waits until it is a voter, at most 30 seconds")
@@ -124,15 +125,15 @@ public interface NodeMXBean {
             @Description("The name of the node to add, such as node04") String id,
             @Description("The Raft address it listens on, such as localhost:3007") String address);
 
-    @Description("Removes a member, the leader included; refused if the majority would be lost")
+    @Description("Removes a member, which may be the leader; rejected if the majority would be lost")
     String remove(@Description("The name of the member to remove, such as node03") String id);
 
-    @Description("Hands leadership over to a member; only the leader can")
+    @Description("Transfers leadership to a member; works only on the leader")
     String lead(@Description("The name of the next leader, such as node02") String id);
 
     @Description("Deletes a queue with its messages, on all members")
     String deleteQueue(@Description("The name of the queue, such as orders") String name);
 
-    @Description("Writes a snapshot now, and deletes the log files that nobody needs any more")
+    @Description("Writes a snapshot now, and deletes the log segments that are no longer needed")
     String snapshot();
 }

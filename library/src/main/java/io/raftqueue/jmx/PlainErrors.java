@@ -5,7 +5,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/** Converts exceptions to those of {@code java.lang}, with the full text: consoles lack this library's classes. */
+/**
+ * Converts exceptions to {@code java.lang} types with the full message, because consoles do not have this library's
+ * classes.
+ */
 final class PlainErrors {
     private PlainErrors() {}
 
@@ -23,7 +26,7 @@ final class PlainErrors {
         return call(() -> operation.get().join());
     }
 
-    /** Leaves out the cause and suppressed exceptions, which would be serialized too. */
+    /** Omits the cause and suppressed exceptions, which would be serialized too. */
     private static RuntimeException plain(Throwable failure) {
         if (failure instanceof IllegalArgumentException) {
             return new IllegalArgumentException(failure.getMessage());

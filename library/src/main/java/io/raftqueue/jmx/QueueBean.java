@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
-/** Implements {@link QueueMXBean} by the public API. */
+/** Implements {@link QueueMXBean} on top of the public API. */
 final class QueueBean implements QueueMXBean {
     private static final int MOST_SHOWN = 1_000;
 
@@ -35,14 +35,14 @@ final class QueueBean implements QueueMXBean {
         this.queue = node.queue(name, PayloadCodec.raw());
     }
 
-    /** Call it every second: the rates need earlier values. */
+    /** Samples the counters for the rates. Call every second. */
     void count() {
         getSentPerSecond();
         getTakenPerSecond();
         getAcknowledgedPerSecond();
     }
 
-    /** A figure of the queue; 0 when it was deleted, until the bean is unregistered. */
+    /** Returns a stat of the queue, or 0 if the queue was deleted and the bean is not yet unregistered. */
     private long figure(ToLongFunction<QueueStats> what) {
         QueueStats stats = node.queueStats(name);
         return stats == null ? 0 : what.applyAsLong(stats);
@@ -191,7 +191,7 @@ final class QueueBean implements QueueMXBean {
     /** Reads one message at a time, because messages may be much larger than their rows. */
     private List<MessageRow> rows(Set<MessageState> states, int n) {
         if (n < 1 || n > MOST_SHOWN) {
-            throw new IllegalArgumentException("n is " + n + ": it is 1 to " + MOST_SHOWN);
+            throw new IllegalArgumentException("n is " + n + ": it must be 1 to " + MOST_SHOWN);
         }
         return PlainErrors.call(() -> {
             List<MessageRow> rows = new ArrayList<>();
@@ -210,7 +210,7 @@ final class QueueBean implements QueueMXBean {
             throw new IllegalArgumentException(
                     "message " + id + " is not a dead letter of queue " + name + ": browseDead shows them");
         }
-        return "message " + id + " is ready again, in its old place";
+        return "message " + id + " is ready again, at its original position";
     }
 
     @Override
@@ -222,7 +222,7 @@ final class QueueBean implements QueueMXBean {
     public String delete(long id) {
         if (!PlainErrors.call(() -> queue.delete(id))) {
             throw new IllegalArgumentException(
-                    "message " + id + " was not deleted from queue " + name + ": there is none, or it is leased");
+                    "message " + id + " was not deleted from queue " + name + ": it does not exist, or it is leased");
         }
         return "message " + id + " is deleted, on all members";
     }

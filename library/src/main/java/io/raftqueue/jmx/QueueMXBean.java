@@ -4,45 +4,45 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A queue in JMX: {@code io.raftqueue:type=Queue,node=<id>,name=<queue>}. The attributes are the figures that this node
- * knows, which may be a little behind those of the leader. Reading them never blocks.
+ * A queue in JMX: {@code io.raftqueue:type=Queue,node=<id>,name=<queue>}. The attributes are this node's local stats,
+ * which may lag slightly behind the leader's. Reading them never blocks.
  */
 @Description("A replicated queue, as this member sees it")
 public interface QueueMXBean {
     @Description("The name of the queue, the same on every member")
     String getName();
 
-    @Description("Messages that the next take or lease can get")
+    @Description("Messages available to the next take or lease")
     long getReady();
 
-    @Description("Messages that wait: the same as Ready")
+    @Description("Waiting messages: the same as Ready")
     long getDepth();
 
-    @Description("Messages that workers have now")
+    @Description("Messages currently leased to workers")
     long getLeased();
 
-    @Description("Messages that wait for the end of a delay: they were sent with one, or failed")
+    @Description("Messages waiting for a delay to expire: they were sent with a delay, or await a retry")
     long getDelayed();
 
-    @Description("Those of the ready messages that wait for another one of their group")
+    @Description("Ready messages that are blocked by another message of their group")
     long getBlocked();
 
-    @Description("Dead letters: browseDead shows why, requeue puts them back")
+    @Description("Dead letters: browseDead shows the reasons, and requeue makes them ready again")
     long getDead();
 
-    @Description("How often a message became a dead letter since the queue was created")
+    @Description("Messages dead-lettered since the queue was created")
     long getDeadLettered();
 
-    @Description("How often a message was leased again since the queue was created")
+    @Description("Redeliveries since the queue was created")
     long getRedelivered();
 
-    @Description("Messages dropped because their time to live ended, since the queue was created")
+    @Description("Messages dropped because their TTL expired, since the queue was created")
     long getExpired();
 
     @Description("Messages that workers acknowledged since the queue was created")
     long getAcknowledged();
 
-    @Description("Payload bytes of all messages but the dead ones")
+    @Description("Payload bytes of all messages except dead letters")
     long getBytes();
 
     @Description("Messages that this node has removed and not yet passed to a caller")
@@ -60,43 +60,43 @@ public interface QueueMXBean {
     @Description("Messages removed by purges since the queue was created")
     long getPurged();
 
-    @Description("Messages refused since the queue was created, because it was full")
+    @Description("Messages rejected because the queue was full, since it was created")
     long getRefused();
 
     @Description("Messages accepted per second, over about the last ten seconds")
     double getSentPerSecond();
 
-    @Description("Messages removed by poll and take per second, over about the last ten seconds; not those of workers")
+    @Description("Messages removed by poll and take per second, over about the last ten seconds; excludes workers")
     double getTakenPerSecond();
 
     @Description("Messages that workers acknowledged per second, over about the last ten seconds")
     double getAcknowledgedPerSecond();
 
-    @Description("Sends are refused when this number of messages waits; 0 means no limit")
+    @Description("Sends are rejected once the queue holds this many messages; 0 means no limit")
     long getMaxMessages();
 
-    @Description("Sends are refused when this number of payload bytes waits; 0 means no limit")
+    @Description("Sends are rejected once the queue holds this many payload bytes; 0 means no limit")
     long getMaxBytes();
 
-    @Description("Whether the queue is paused: nothing can be received or leased; sends go on")
+    @Description("Whether the queue is paused: nothing can be received or leased, but sends still work")
     boolean isPaused();
 
-    @Description("All settings of the queue by their names, as changeSetting takes them")
+    @Description("All settings of the queue, by the names that changeSetting accepts")
     Map<String, String> getSettings();
 
-    @Description("Shows messages from the head on, with their states; removes nothing")
-    List<MessageRow> browse(@Description("How many messages to show at most, 1 to 1000") int n);
+    @Description("Lists messages from the head of the queue, with their states; removes nothing")
+    List<MessageRow> browse(@Description("The maximum number of messages to list, 1 to 1000") int n);
 
-    @Description("Shows the dead letters, with the errors of their workers; removes nothing")
-    List<MessageRow> browseDead(@Description("How many messages to show at most, 1 to 1000") int n);
+    @Description("Lists the dead letters, with the errors of their workers; removes nothing")
+    List<MessageRow> browseDead(@Description("The maximum number of messages to list, 1 to 1000") int n);
 
-    @Description("Makes a dead letter ready again, in its old place")
+    @Description("Makes a dead letter ready again, at its original position")
     String requeue(@Description("The id of the message, as browseDead shows it") long id);
 
     @Description("Makes all dead letters ready again, and returns how many there were")
     int requeueAll();
 
-    @Description("Removes one message for good, unless it is leased")
+    @Description("Permanently deletes one message, unless it is leased")
     String delete(@Description("The id of the message, as browse shows it") long id);
 
     @Description("Removes all ready and delayed messages, on all members, and returns how many there were")
@@ -108,5 +108,5 @@ public interface QueueMXBean {
     @Description("Changes one setting of this queue on all members")
     String changeSetting(
             @Description("The name of the setting, as Settings shows it") String name,
-            @Description("The new value: a whole number, a time such as 30s, or true or false") String value);
+            @Description("The new value: a whole number, a duration such as 30s, or true or false") String value);
 }

@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The rate of a counter over about the last ten seconds, from the values at each call. Call it every second, so that
- * an operator who looks once gets the rate too.
+ * The rate of a counter over about the last ten seconds, computed from the values passed to each call. Call it every
+ * second, so that a single read by an operator also yields a rate.
  */
 final class Rate {
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -18,7 +18,7 @@ final class Rate {
 
     private record Sample(long nanos, long count) {}
 
-    /** The rate per second. What was counted in less than a second counts as that of one. */
+    /** Returns the rate per second. An interval shorter than one second counts as one second. */
     synchronized double perSecond(long nanos, long count) {
         while (samples.size() > 1 && nanos - samples.element().nanos() > WINDOW_NANOS) {
             samples.remove();

@@ -19,12 +19,12 @@ final class Registry {
 
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
 
-    /** The value for an object name, quoted if necessary. */
+    /** Returns the value for use in an object name, quoted if necessary. */
     static String value(String plain) {
         return plain.isEmpty() || NEEDS_QUOTES.matcher(plain).find() ? ObjectName.quote(plain) : plain;
     }
 
-    /** Adds {@code instance=} if the name is taken. Returns the name, or null if it failed. */
+    /** Registers the bean, adding {@code instance=} if the name is taken. Returns the name, or null on failure. */
     @Nullable
     ObjectName register(DescribedBean bean, String name) {
         try {
@@ -45,7 +45,7 @@ final class Registry {
                     name,
                     MOST_INSTANCES);
         } catch (JMException | RuntimeException e) {
-            LOG.warn("{} is not registered with JMX; nothing else is affected", name, e);
+            LOG.warn("{} could not be registered with JMX; nothing else is affected", name, e);
         }
         return null;
     }
@@ -56,7 +56,7 @@ final class Registry {
         } catch (InstanceNotFoundException gone) {
             LOG.debug("{} was already unregistered", name, gone);
         } catch (JMException | RuntimeException e) {
-            LOG.warn("{} is not unregistered from JMX; nothing else is affected", name, e);
+            LOG.warn("{} could not be unregistered from JMX; nothing else is affected", name, e);
         }
     }
 }

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The file that says which clients may do what: {@code access.txt}. It has one line a client, {@code NAME sha256:HEX
- * ROLES [QUEUES] [rate=100/s]}, and lines such as {@code node04 refused}; {@code #} begins a comment.
+ * Reads and updates {@code access.txt}, which grants roles to clients. It has one line per client, {@code NAME
+ * sha256:HEX ROLES [QUEUES] [rate=100/s]}, and lines such as {@code node04 refused}; {@code #} starts a comment.
  */
 public final class AccessFile {
     private static final int MOST_BYTES = 16 << 20;
@@ -29,7 +29,7 @@ public final class AccessFile {
     /**
      * Reads the file.
      *
-     * @throws IllegalArgumentException whose message names file, line, cause and cure
+     * @throws IllegalArgumentException if it is invalid; the message names the file, line, cause and remedy
      */
     public static AccessList read(Path file) {
         return parse(file, bytes(file));
@@ -48,10 +48,10 @@ public final class AccessFile {
             return bytes(file, in);
         } catch (NoSuchFileException e) {
             throw new IllegalArgumentException(
-                    "access file " + file + " does not exist: \"queue token NAME ROLES\" makes it", e);
+                    "access file " + file + " does not exist: \"queue token NAME ROLES\" creates it", e);
         } catch (IOException e) {
             throw new IllegalArgumentException(
-                    "access file " + file + " cannot be read (" + e + "): give a file that this user may read", e);
+                    "access file " + file + " cannot be read (" + e + "): specify a file that this user can read", e);
         }
     }
 
@@ -65,12 +65,13 @@ public final class AccessFile {
     }
 
     /**
-     * Makes a token and adds its line at the end of the file, which is made if it does not exist. All else in the file
-     * stays as it is, also if others add tokens at the same moment, or if the disk is full.
+     * Creates a token and appends its line to the file, creating the file if necessary. The existing contents are
+     * preserved, even with concurrent appends or a full disk.
      *
-     * @param words what follows the hash in the line: the roles, then perhaps queues and a rate
-     * @return the token, which is stored nowhere
-     * @throws IllegalArgumentException when the name or a word is wrong, or the file has a bad line; nothing was changed
+     * @param words the fields after the hash: the roles, then optionally queues and a rate
+     * @return the token, which is not stored anywhere
+     * @throws IllegalArgumentException if the name or a field is invalid, or the file has an invalid line; nothing was
+     *     changed
      */
     public static String addToken(Path file, String name, List<String> words) throws IOException {
         Name.checked("name", name);
@@ -78,14 +79,14 @@ public final class AccessFile {
         String line = AccessLine.parse(
                         AccessList.words(name + " sha256:" + Token.hash(token) + " " + String.join(" ", words)))
                 .toString();
-        // Adding to the file, and not replacing it, keeps its owner and its rights, and works where it is mounted
-        // alone.
+        // Appending rather than replacing preserves the owner and permissions, and works if the file itself is a mount
+        // point.
         try (FileChannel channel = FileChannel.open(
                         file,
                         Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
                         ownerOnly(file));
                 var lock = channel.lock()) {
-            // Closing another channel of this file would end the lock.
+            // Closing another channel on this file would release the lock.
             byte[] before = bytes(file, Channels.newInputStream(channel));
             boolean midLine = before.length > 0 && before[before.length - 1] != '\n';
             byte[] more = ((midLine ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8);
@@ -100,7 +101,7 @@ public final class AccessFile {
         return token;
     }
 
-    /** The rights of a new file. Windows has others, and takes those of the folder. */
+    /** Returns the permissions for a new file. On Windows it inherits those of the directory. */
     private static FileAttribute<?>[] ownerOnly(Path file) {
         return file.getFileSystem().supportedFileAttributeViews().contains("posix")
                 ? new FileAttribute<?>[] {
@@ -109,7 +110,7 @@ public final class AccessFile {
                 : new FileAttribute<?>[0];
     }
 
-    /** Adds all or nothing. */
+    /** Appends all bytes, or none. */
     private static void append(FileChannel channel, long end, byte[] more) throws IOException {
         try {
             ByteBuffer buffer = ByteBuffer.wrap(more);

@@ -14,10 +14,10 @@ import java.util.stream.Collectors;
 /**
  * One line of the access file: {@code shop sha256:HEX send,receive orders* rate=100/s}.
  *
- * @param hash the SHA-256 of the token, as 64 hex digits in lower case
- * @param queues patterns of the queues' names, in which {@code *} stands for any characters; empty for all queues, and
- *     for what concerns no queue
- * @param perMinute how many requests the client may make in a minute; 0 for any number
+ * @param hash the SHA-256 of the token, as 64 lower-case hex digits
+ * @param queues queue name patterns, in which {@code *} matches any characters; empty for all queues and for node-wide
+ *     operations
+ * @param perMinute the maximum number of requests per minute; 0 for unlimited
  */
 public record AccessLine(String name, String hash, Set<ClientRole> roles, List<String> queues, long perMinute) {
     private static final int LONGEST_QUOTE = 60;
@@ -32,7 +32,9 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
         queues = List.copyOf(queues);
     }
 
-    /** Reads the words of a line. Throws an IllegalArgumentException that says what is wrong, and how to write it. */
+    /**
+     * Parses the fields of a line. Throws an IllegalArgumentException that explains the error and the correct syntax.
+     */
     static AccessLine parse(List<String> words) {
         String name = Name.checked("name", words.get(0));
         if (words.size() < 2) {
@@ -57,7 +59,7 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
                 queues.addAll(queues(word));
             } else {
                 throw new IllegalArgumentException("\"" + shortened(word)
-                        + "\" is one word too many: several queues go with commas, such as orders*,mails");
+                        + "\" is one word too many: separate queues with commas, such as orders*,mails");
             }
         }
         return new AccessLine(name, hash, roles, queues.contains("*") ? List.of() : queues, perMinute);
@@ -72,19 +74,21 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
             throw new IllegalArgumentException("sha256: is followed by " + (word.length() - HASH.length())
                     + " characters: it takes the 64 hex digits that \"queue token\" writes");
         } else if (word.startsWith("rq_")) {
-            // The token itself must not get into logs.
+            // The token itself must not end up in logs.
             throw new IllegalArgumentException("there is a token, and this file keeps only hashes: write " + HASH
                     + Token.hash(word) + " in its place");
         }
-        throw new IllegalArgumentException("the second word is no hash: write NAME sha256:HEX ROLES, or let"
-                + " \"queue token NAME ROLES\" write it");
+        throw new IllegalArgumentException(
+                "the second word is not a hash: write NAME sha256:HEX ROLES, or let \"queue token NAME ROLES\" "
+                        + "write it");
     }
 
     private static long rate(String value) {
         Matcher rate = RATE_VALUE.matcher(value);
         if (!rate.matches() || Long.parseLong(rate.group(1)) == 0) {
             throw new IllegalArgumentException("rate \"" + shortened(value)
-                    + "\" is malformed: it is a number of requests a second or minute, such as 100/s or 30/m");
+                    + "\" is malformed: it must be a number of requests per second or minute, such as 100/s"
+                    + " or 30/m");
         }
         return Long.parseLong(rate.group(1)) * (rate.group(2).equals("s") ? 60 : 1);
     }
@@ -94,7 +98,8 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
         for (String pattern : patterns) {
             if (!QUEUES.matcher(pattern).matches()) {
                 throw new IllegalArgumentException("queue \"" + shortened(pattern)
-                        + "\" is malformed: it is a name of A-Z a-z 0-9 . _ - in which * stands for any characters");
+                        + "\" is malformed: it must be a name of A-Z a-z 0-9 . _ - in which * matches any "
+                        + "characters");
             }
         }
         return patterns;
@@ -105,7 +110,7 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
         return queues.isEmpty() || queues.stream().anyMatch(pattern -> matches(pattern, queue));
     }
 
-    /** Without regular expressions, whose time can explode with the number of stars. */
+    /** Matches a glob without regular expressions, whose running time can explode with the number of stars. */
     private static boolean matches(String pattern, String name) {
         int at = 0;
         int star = -1;
@@ -131,13 +136,13 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
         return at == pattern.length();
     }
 
-    /** What the line allows, without the hash: {@code send,receive orders*}. */
+    /** Returns the roles and queues of this line: {@code send,receive orders*}. */
     String allowed() {
         return roles.stream().map(ClientRole::word).collect(Collectors.joining(","))
                 + (queues.isEmpty() ? "" : " " + String.join(",", queues));
     }
 
-    /** The line as the file has it, without a line end. */
+    /** Returns the line as it appears in the file, without a line terminator. */
     @Override
     public String toString() {
         String rate =

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What an access file says at one moment. Immutable. */
+/** The parsed contents of an access file. Immutable. */
 public final class AccessList implements RefusedMembers {
     private static final String REFUSED = "refused";
     private static final int DIGEST_DIGITS = 12;
@@ -24,7 +24,7 @@ public final class AccessList implements RefusedMembers {
     private static final Pattern BLANKS = Pattern.compile("[\\s\\u00a0\\ufeff]+");
     private static final Pattern BLANKS_AT_COMMAS = Pattern.compile("[\\s\\u00a0]*,[\\s\\u00a0]*");
 
-    /** By the first bytes of the hash, so that the rest is compared in constant time. */
+    /** Keyed by a prefix of the hash, so that the rest can be compared in constant time. */
     private final Map<String, List<Client>> clients = new HashMap<>();
 
     private final Set<String> refused = new HashSet<>();
@@ -32,9 +32,9 @@ public final class AccessList implements RefusedMembers {
     private final String digest;
 
     /**
-     * Reads a file.
+     * Parses the contents of a file.
      *
-     * @throws IllegalArgumentException whose message names the line, what is wrong with it, and the cure
+     * @throws IllegalArgumentException if they are invalid; the message names the line, cause and remedy
      */
     public static AccessList parse(byte[] file) {
         return new AccessList(file);
@@ -78,13 +78,14 @@ public final class AccessList implements RefusedMembers {
         List<AccessLine> same = byHash.computeIfAbsent(line.hash(), none -> new ArrayList<>());
         if (!same.isEmpty() && !same.get(0).name().equals(line.name())) {
             throw new IllegalArgumentException("client " + line.name() + " has the token of client "
-                    + same.get(0).name() + ": make one of its own by \"queue token " + line.name() + " ROLES\"");
+                    + same.get(0).name() + ": create a separate one with \"queue token " + line.name() + " ROLES\"");
         }
         same.add(line);
         Long rate = line.perMinute() == 0 ? null : rates.put(line.name(), line.perMinute());
         if (rate != null && rate != line.perMinute()) {
             throw new IllegalArgumentException("client " + line.name()
-                    + " had another rate in an earlier line: all its tokens share one, so give one");
+                    + " has a different rate in an earlier line: all its tokens share one rate, so specify "
+                    + "only one");
         }
     }
 
@@ -103,7 +104,7 @@ public final class AccessList implements RefusedMembers {
         throw new IllegalArgumentException("it is UTF-16, as Windows writes it: save it as UTF-8");
     }
 
-    /** The words before a comment. A {@code #} within a word begins none. */
+    /** Splits a line into fields, up to a comment. A {@code #} inside a field does not start a comment. */
     static List<String> words(String line) {
         String joined = BLANKS_AT_COMMAS.matcher(line).replaceAll(",");
         var words = new ArrayList<String>();
@@ -121,12 +122,12 @@ public final class AccessList implements RefusedMembers {
         return hash.substring(0, BEGINNING_DIGITS);
     }
 
-    /** The client with this token; null if no client has it. */
+    /** Returns the client with this token, or null if there is none. */
     public @Nullable Client client(String token) {
         return byHash(Token.hash(token));
     }
 
-    /** What is said here of a client that another list had; null if its token is gone. */
+    /** Looks up a client of another list in this one. Returns null if its token was removed. */
     public @Nullable Client same(Client other) {
         return byHash(other.hash());
     }
@@ -144,18 +145,18 @@ public final class AccessList implements RefusedMembers {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** A line such as {@code node04 refused} locks a member out, or a client with all its tokens. */
+    /** A line such as {@code node04 refused} locks out a member, or a client with all its tokens. */
     @Override
     public boolean refuses(String memberId) {
         return refused.contains(memberId);
     }
 
-    /** The number of tokens. */
+    /** Returns the number of tokens. */
     public int size() {
         return size;
     }
 
-    /** Twelve hex digits that are equal for files that say the same, whatever their order, blanks and comments. */
+    /** Returns twelve hex digits that are equal for equivalent files, regardless of order, whitespace and comments. */
     public String digest() {
         return digest;
     }

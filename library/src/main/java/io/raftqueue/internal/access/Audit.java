@@ -3,10 +3,7 @@ package io.raftqueue.internal.access;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The log of who changed what, for those who have to know later: the logger {@code io.raftqueue.audit}. Never give it a
- * payload or a token.
- */
+/** The audit log, written to the logger {@code io.raftqueue.audit}. Never pass it a payload or a token. */
 public final class Audit {
     private static final Logger LOG = LoggerFactory.getLogger("io.raftqueue.audit");
     private static final int LONGEST = 2_000;
@@ -16,15 +13,15 @@ public final class Audit {
     /**
      * Writes one line.
      *
-     * @param who the name of a client or member
+     * @param actor the name of a client or member
      * @param from its address
-     * @param what happened
+     * @param action what happened
      */
     public static void log(String who, String from, String what) {
         LOG.info("{} from {}: {}", escaped(who), escaped(from), escaped(what));
     }
 
-    /** Without tokens, in one line and in ASCII, so that no text of a client can pretend to be another line. */
+    /** Redacts tokens and escapes the text to one line of ASCII, to prevent log injection. */
     static String escaped(String given) {
         String text = Token.hidden(given);
         var escaped = new StringBuilder();

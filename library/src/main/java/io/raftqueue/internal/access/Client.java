@@ -4,34 +4,34 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Who has a token, and what it allows.
+ * A client, identified by its token, and its permissions.
  *
- * @param lines those of this token: several give it different roles for different queues
- * @param perMinute how many requests all tokens of this name may make in a minute together; 0 for any number
+ * @param lines the lines of this token; several lines grant different roles for different queues
+ * @param perMinute the maximum number of requests per minute, shared by all tokens with this name; 0 for unlimited
  */
 public record Client(String name, List<AccessLine> lines, long perMinute) {
-    /** The hash of the token, as 64 hex digits in lower case. */
+    /** Returns the hash of the token, as 64 lower-case hex digits. */
     public String hash() {
         return lines.get(0).hash();
     }
 
-    /** Whether the client may do this with the queue. */
+    /** Whether the client has this role for the queue. */
     public boolean may(ClientRole role, String queue) {
         return lines.stream().anyMatch(line -> includes(line, role) && line.covers(queue));
     }
 
-    /** Whether the client may do this with all queues, and with the node itself. */
+    /** Whether the client has this role for all queues and for the node itself. */
     public boolean mayEverywhere(ClientRole role) {
         return lines.stream()
                 .anyMatch(line -> includes(line, role) && line.queues().isEmpty());
     }
 
-    /** Whether there is a queue with which the client may do this. */
+    /** Whether the client has this role for at least one queue. */
     public boolean maySomewhere(ClientRole role) {
         return lines.stream().anyMatch(line -> includes(line, role));
     }
 
-    /** What the client may do, for people: {@code send orders*; receive mails}. */
+    /** Describes the client's permissions for an error message: {@code send orders*; receive mails}. */
     public String allowed() {
         return lines.stream().map(AccessLine::allowed).collect(Collectors.joining("; "));
     }

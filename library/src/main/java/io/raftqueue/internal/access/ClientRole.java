@@ -10,12 +10,12 @@ public enum ClientRole {
     SEND,
     /** Take and lease messages, and settle deliveries. */
     RECEIVE,
-    /** Read messages without taking them, and read figures, members and settings. */
+    /** Read messages without taking them, and read stats, members and settings. */
     BROWSE,
-    /** Everything: also delete messages and queues, change settings and members. */
+    /** Everything, including deleting messages and queues, and changing settings and members. */
     ADMIN;
 
-    /** The role as it is written in the file. */
+    /** Returns the role as it is written in the file. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
     }
@@ -24,7 +24,7 @@ public enum ClientRole {
         return this == needed || this == ADMIN;
     }
 
-    /** Reads one word. Throws an IllegalArgumentException that has all roles. */
+    /** Parses a role name. Throws an IllegalArgumentException that lists the valid roles. */
     public static ClientRole parse(String word) {
         for (ClientRole role : values()) {
             if (role.name().equalsIgnoreCase(word)) {

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the access file says now. Its owner calls {@link #look} about once a second. By content and not by time, so that
- * it also sees a symbolic link that was swapped, as Kubernetes does it.
+ * The current contents of the access file. The owner calls {@link #reload} about once a second. Changes are detected by
+ * content rather than modification time, so that a swapped symbolic link, as Kubernetes uses, is noticed too.
  */
 public final class CurrentAccess implements RefusedMembers {
     private static final Logger LOG = LoggerFactory.getLogger(CurrentAccess.class);
@@ -16,13 +16,16 @@ public final class CurrentAccess implements RefusedMembers {
     private final Path file;
     private volatile AccessList list;
 
-    /** The content that was looked at last, and whether it was taken or refused. Only {@link #look} uses them. */
+    /**
+     * The contents last read, and whether they have been processed (applied or rejected). Only {@link #reload} uses
+     * these fields.
+     */
     private byte[] seen;
 
     private boolean settled = true;
     private String unreadable = "";
 
-    /** Reads the file. Throws an IllegalArgumentException that names file, line, cause and cure. */
+    /** Reads the file. Throws an IllegalArgumentException that names the file, line, cause and remedy. */
     public CurrentAccess(Path file) {
         this.file = file;
         this.seen = AccessFile.bytes(file);
@@ -38,7 +41,7 @@ public final class CurrentAccess implements RefusedMembers {
         }
     }
 
-    /** Any thread may read it. */
+    /** Returns the current list. Thread-safe. */
     public AccessList list() {
         return list;
     }
@@ -49,11 +52,12 @@ public final class CurrentAccess implements RefusedMembers {
     }
 
     /**
-     * Takes the file's new content, if there is some. A content must be there twice in a row: editors and copies may
-     * write a file in pieces, and half of it would lock clients out. A file that is bad, empty or missing is logged once,
-     * and what it said before stays. Blocks while the disk does; one thread at a time may call it.
+     * Applies the file's contents if they have changed. They must be the same on two consecutive calls, because editors
+     * and copy tools may write a file incrementally, and a partial file would lock clients out. An invalid, empty or
+     * missing file is logged once, and the previous contents stay in effect. Blocks on disk I/O; must not be called
+     * concurrently.
      *
-     * @return whether the content was taken
+     * @return whether new contents were applied
      */
     public boolean look() {
         byte[] now;
@@ -63,7 +67,7 @@ public final class CurrentAccess implements RefusedMembers {
         } catch (IllegalArgumentException e) {
             if (!unreadable.equals(e.getMessage())) {
                 unreadable = String.valueOf(e.getMessage());
-                LOG.warn("{}; what it said before stays in force", unreadable);
+                LOG.warn("{}; the previous contents stay in force", unreadable);
             }
             return false;
         }
@@ -76,8 +80,9 @@ public final class CurrentAccess implements RefusedMembers {
         settled = true;
         if (new String(now, StandardCharsets.ISO_8859_1).isBlank() && list.size() > 0) {
             LOG.warn(
-                    "access file {} is empty, as after a copy that failed or on a full disk: bring it back; what it said"
-                            + " before stays in force. To lock all clients out, write a comment into it (#)",
+                    "access file {} is empty, as after a failed copy or on a full disk: restore it; the "
+                            + "previous contents stay in force. To lock all clients out, write a comment into it "
+                            + "(#)",
                     file);
             return false;
         }
@@ -86,7 +91,7 @@ public final class CurrentAccess implements RefusedMembers {
             warnIfNobody();
             return true;
         } catch (IllegalArgumentException e) {
-            LOG.warn("{}; what it said before stays in force", e.getMessage());
+            LOG.warn("{}; the previous contents stay in force", e.getMessage());
             return false;
         }
     }

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.access;
 
-/** Members that are locked out, although their certificates are still good: somebody else may have the key. */
+/** A deny list of members whose certificates are still valid, for example because a key may be compromised. */
 public interface RefusedMembers {
-    /** Any thread may ask. */
+    /** Whether the member is denied. Thread-safe. */
     boolean refuses(String memberId);
 }

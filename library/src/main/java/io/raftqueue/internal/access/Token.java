@@ -9,8 +9,8 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * The secrets of clients. Files keep only their hashes. A token is random and long, so a plain SHA-256 is enough: nobody
- * can try all tokens.
+ * Client tokens. Files store only their hashes. A token is long and random, so a plain SHA-256 is enough to rule out
+ * brute force.
  */
 public final class Token {
     private static final String PREFIX = "rq_";
@@ -19,19 +19,19 @@ public final class Token {
 
     private Token() {}
 
-    /** A new token, such as {@code rq_5cX…}. */
+    /** Returns a new token, such as {@code rq_5cX…}. */
     public static String create() {
         var random = new byte[RANDOM_BYTES];
         new SecureRandom().nextBytes(random);
         return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(random);
     }
 
-    /** The text without tokens, which people put into addresses and names. */
+    /** Redacts tokens, which users sometimes put into URLs and names. */
     static String hidden(String text) {
         return IN_TEXT.matcher(text).replaceAll(PREFIX + "...");
     }
 
-    /** The SHA-256 of the token's text, in hex. {@code printf %s TOKEN | sha256sum} prints the same. */
+    /** Returns the SHA-256 of the token in hex, as printed by {@code printf %s TOKEN | sha256sum}. */
     public static String hash(String token) {
         return HexFormat.of().formatHex(sha256(token.getBytes(StandardCharsets.UTF_8)));
     }
@@ -40,7 +40,7 @@ public final class Token {
         try {
             return MessageDigest.getInstance("SHA-256").digest(bytes);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JVM has no SHA-256, which all must have", e);
+            throw new IllegalStateException("this JVM has no SHA-256, which every Java platform must have", e);
         }
     }
 }

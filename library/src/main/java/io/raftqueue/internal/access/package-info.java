@@ -1,7 +1,7 @@
 /**
- * Who may do what: {@code AccessFile} reads {@code access.txt} and adds tokens to it, {@code AccessList} is its content
- * at one moment, and {@code CurrentAccess} looks each second whether it changed. This package knows nothing of HTTP and
- * of nodes; both ask it.
+ * Authorization data. {@code AccessFile} reads {@code access.txt} and appends tokens to it, {@code AccessList} is an
+ * immutable view of its contents, and {@code CurrentAccess} reloads it when it changes. This package depends on neither
+ * HTTP nor nodes; both depend on it.
  */
 @NullMarked
 package io.raftqueue.internal.access;

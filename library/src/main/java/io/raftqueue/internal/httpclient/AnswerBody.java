@@ -5,13 +5,13 @@ import java.io.InputStream;
 import java.net.ProtocolException;
 import java.util.Map;
 
-/** Finds the end of a body. A proxy before a node may mark it in any of the three ways of RFC 9112. */
+/** Reads a response body up to its end. A proxy in front of a node may use any of the three framings of RFC 9112. */
 final class AnswerBody {
     private static final long UNTIL_CLOSED = -1;
 
     private final InputStream in;
 
-    /** Of the body, or of its current chunk. */
+    /** The bytes left in the body, or in its current chunk. */
     private long remaining;
 
     private boolean moreChunks;
@@ -23,7 +23,7 @@ final class AnswerBody {
         this.remaining = moreChunks ? 0 : head.length();
     }
 
-    /** As {@link InputStream#read(byte[], int, int)}, for at least one byte. */
+    /** Like {@link InputStream#read(byte[], int, int)}, for a length of at least one. */
     int read(byte[] bytes, int offset, int length) throws IOException {
         if (remaining == UNTIL_CLOSED) {
             return in.read(bytes, offset, length);
@@ -44,7 +44,7 @@ final class AnswerBody {
 
     private void nextChunk() throws IOException {
         if (inChunk && !AnswerHead.line(in).isEmpty()) {
-            throw new ProtocolException("a chunk of the answer is longer than it says");
+            throw new ProtocolException("a chunk of the response is longer than declared");
         }
         inChunk = true;
         remaining = AnswerHead.number(AnswerHead.line(in).split(";", -1)[0].strip(), 16);
@@ -54,7 +54,7 @@ final class AnswerBody {
         }
     }
 
-    /** Whether all of it was read, and what follows is another answer. */
+    /** Whether the whole body has been read, so that the next bytes belong to another response. */
     boolean isOver() {
         return remaining == 0 && !moreChunks;
     }

@@ -9,22 +9,24 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The status line and the headers of an answer.
+ * The status line and headers of a response.
  *
- * @param keepsAlive whether the connection takes another request
- * @param headers by their names in lower case
+ * @param keepsAlive whether the connection can be reused
+ * @param headers keyed by lower-case name
  */
 record AnswerHead(int status, boolean keepsAlive, Map<String, String> headers) {
     private static final int LONGEST_LINE = 64 << 10;
     private static final int MOST_HEADERS = 200;
     private static final String VERSION = "HTTP/1.";
 
-    /** Reads no further than its end, and passes over interim answers. */
+    /** Reads exactly the head, skipping interim responses. */
     static AnswerHead read(InputStream in) throws IOException {
         while (true) {
-            for (int i = 0; i < VERSION.length(); i++) { // at once: what is no HTTP may never end its line
+            for (int i = 0;
+                    i < VERSION.length();
+                    i++) { // fail fast: a peer that does not speak HTTP may never end the line
                 if (next(in) != VERSION.charAt(i)) {
-                    throw new ProtocolException("the answer does not begin with " + VERSION);
+                    throw new ProtocolException("the response does not begin with " + VERSION);
                 }
             }
             String first = line(in);
@@ -45,13 +47,13 @@ record AnswerHead(int status, boolean keepsAlive, Map<String, String> headers) {
         return has(headers, "transfer-encoding", "chunked");
     }
 
-    /** Of a body that is not chunked; -1 if it ends with the connection. */
+    /** Returns the length of a body that is not chunked, or -1 if it ends when the connection closes. */
     long length() throws ProtocolException {
         String length = headers.get("content-length");
         return status == 204 || status == 304 ? 0 : length == null ? -1 : number(length, 10);
     }
 
-    /** Headers or trailers, up to the empty line. */
+    /** Reads headers or trailers, up to the empty line. */
     static Map<String, String> fields(InputStream in) throws IOException {
         Map<String, String> fields = new HashMap<>();
         for (int count = 0; count <= MOST_HEADERS; count++) {
@@ -65,14 +67,14 @@ record AnswerHead(int status, boolean keepsAlive, Map<String, String> headers) {
             String before = fields.get(name);
             fields.put(name, before == null || before.equals(value) ? value : before + "," + value);
         }
-        throw new ProtocolException("the answer has more than " + MOST_HEADERS + " headers");
+        throw new ProtocolException("the response has more than " + MOST_HEADERS + " headers");
     }
 
     static String line(InputStream in) throws IOException {
         var line = new StringBuilder();
         for (int c = next(in), read = 0; c != '\n'; c = next(in)) {
             if (read++ == LONGEST_LINE) {
-                throw new ProtocolException("a line of the answer has more than " + LONGEST_LINE + " bytes");
+                throw new ProtocolException("a line of the response has more than " + LONGEST_LINE + " bytes");
             } else if (c != '\r') {
                 line.append((char) c);
             }
@@ -89,7 +91,7 @@ record AnswerHead(int status, boolean keepsAlive, Map<String, String> headers) {
     }
 
     static EOFException endedEarly() {
-        return new EOFException("the connection ended before the answer did");
+        return new EOFException("the connection closed before the response was complete");
     }
 
     static long number(String text, int radix) throws ProtocolException {
@@ -99,8 +101,8 @@ record AnswerHead(int status, boolean keepsAlive, Map<String, String> headers) {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // as a negative one
+            // reported below, like a negative number
         }
-        throw new ProtocolException("a status or a length in the answer is no number");
+        throw new ProtocolException("a status or a length in the response is not a number");
     }
 }

@@ -17,9 +17,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
-/** The connections to one server: one for each request under way, and kept for the next. Thread-safe. */
+/** The connections to one server: one per request in flight, kept alive for reuse. Thread-safe. */
 public final class ConnectionPool implements AutoCloseable {
-    /** Shorter than nodes, load balancers and firewalls keep a connection that is not used. */
+    /** Shorter than the idle timeouts of nodes, load balancers and firewalls. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private record Idle(ServerConnection connection, long since) {}
@@ -29,7 +29,7 @@ public final class ConnectionPool implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private final Set<ServerConnection> open = ConcurrentHashMap.newKeySet();
 
-    /** The newest first, so that the others get old. */
+    /** Most recently used first, so that surplus connections expire. */
     private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
     private final AtomicBoolean watched = new AtomicBoolean();
@@ -37,10 +37,10 @@ public final class ConnectionPool implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Connects when it is used.
+     * Creates a pool that connects lazily.
      *
      * @param tls null for plain HTTP
-     * @param timer ends requests and idle connections; it should forget tasks that are cancelled
+     * @param timer times out requests and idle connections; it should remove cancelled tasks
      */
     public ConnectionPool(HostPort server, @Nullable SSLContext tls, ScheduledExecutorService timer) {
         this.server = server;
@@ -53,12 +53,12 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /**
-     * Sends a request once, and waits for the head of its answer. An interrupt ends the connection.
+     * Sends a request once, and waits for the head of the response. An interrupt closes the connection.
      *
-     * @param silenceMillis for how long the server may send nothing
-     * @param wholeMillis for how long all of it may take, with the body of the answer
-     * @throws NotSentException if the server surely has nothing of it
-     * @throws SocketTimeoutException if one of the times is over
+     * @param readTimeoutMillis the maximum time without data from the server
+     * @param totalTimeoutMillis the maximum time for the whole exchange, including the response body
+     * @throws NotSentException if the server certainly did not receive the request
+     * @throws SocketTimeoutException if either timeout expires
      */
     public HttpAnswer send(HttpRequest request, int silenceMillis, long wholeMillis) throws IOException {
         ServerConnection kept = reusable();
@@ -75,8 +75,8 @@ public final class ConnectionPool implements AutoCloseable {
         } catch (NotSentException e) {
             throw e;
         } catch (SSLHandshakeException e) {
-            // With TLS 1.3, the first read tells that the server has refused this client. Without such an alert it is a
-            // connection that ended, perhaps after the request.
+            // With TLS 1.3, the first read reveals that the server rejected this client. Without such an alert, the
+            // connection simply closed, possibly after the request was received.
             throw kept == null && String.valueOf(e.getMessage()).contains("Received fatal alert")
                     ? new NotSentException(e)
                     : e;
@@ -112,7 +112,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     private void connect(ServerConnection connection) throws NotSentException {
         try {
-            if (closed) { // else close() finds it
+            if (closed) { // if closed later, close() finds this connection
                 throw new IOException("the client is closed");
             }
             connection.open(tls, failedConnects.get());
@@ -131,7 +131,7 @@ public final class ConnectionPool implements AutoCloseable {
         }
     }
 
-    /** Only while there are some: then a pool that nobody closes is collected. */
+    /** Schedules eviction only while there are idle connections, so that an unclosed pool can be garbage collected. */
     private void watchIdle() {
         if (!idle.isEmpty() && !watched.getAndSet(true)) {
             var unused = timer.schedule(this::closeIdle, IDLE_NANOS / 6, TimeUnit.NANOSECONDS);
@@ -148,7 +148,10 @@ public final class ConnectionPool implements AutoCloseable {
         watchIdle();
     }
 
-    /** The next request gets a new connection: a load balancer may give that to another server. */
+    /**
+     * Closes the idle connections, so that the next request opens a new one, which a load balancer may route to another
+     * server.
+     */
     public void leave() {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
             discard(next.connection());
@@ -160,7 +163,7 @@ public final class ConnectionPool implements AutoCloseable {
         open.remove(connection);
     }
 
-    /** Requests that are under way fail. */
+    /** Closes all connections. Requests in flight fail. */
     @Override
     public void close() {
         closed = true;

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.httpclient;
 
-/** What an error answer says about the request. */
+/** Classifies error responses. */
 public final class ErrorAnswers {
     private static final int SERVER_ERROR = 500;
 
-    /** Who does not know the method, as a server of files, passes nothing on. */
+    /** A server that does not implement the method, such as a static file server, has forwarded nothing. */
     private static final int NOT_IMPLEMENTED = 501;
 
     private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
@@ -13,10 +13,10 @@ public final class ErrorAnswers {
     private ErrorAnswers() {}
 
     /**
-     * Whether the request may have been applied. Only a node knows: a proxy also says 503 when it has passed the request on, and
-     * lost the answer.
+     * Whether the request may have been applied. Only a node can rule that out: a proxy also returns 503 when it
+     * forwarded the request and lost the response.
      *
-     * @param type of the problem in the body; empty if there is none
+     * @param type the problem type in the body; empty if there is none
      */
     public static boolean leavesOutcomeOpen(int status, String type) {
         return type.startsWith(MAY_HAVE_BEEN_APPLIED)

@@ -6,7 +6,10 @@ import java.util.Locale;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** An answer whose head has come, as the stream of its body. It has its connection until it is closed. For one thread. */
+/**
+ * A response whose head has arrived, and the stream of its body. Holds its connection until it is closed. Not
+ * thread-safe.
+ */
 public final class HttpAnswer extends InputStream {
     private final ConnectionPool pool;
     private final ServerConnection connection;
@@ -28,12 +31,12 @@ public final class HttpAnswer extends InputStream {
         return head.status();
     }
 
-    /** With commas between its values, if it came several times. */
+    /** Returns the value of a header, or null. Repeated values are joined with commas. */
     public @Nullable String header(String name) {
         return head.headers().get(name.toLowerCase(Locale.ROOT));
     }
 
-    /** From now on the body may take any time, as long as it never stops for longer than this. */
+    /** Removes the total timeout: the body may now take any time, as long as no read exceeds this timeout. */
     public HttpAnswer withoutDeadline(int silenceMillis) {
         deadline.cancel(false);
         connection.allowSilence(silenceMillis);
@@ -49,7 +52,7 @@ public final class HttpAnswer extends InputStream {
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
         if (closed) {
-            throw new IOException("the answer is closed");
+            throw new IOException("the response is closed");
         }
         try {
             return length == 0 ? 0 : body.read(bytes, offset, length);
@@ -58,7 +61,7 @@ public final class HttpAnswer extends InputStream {
         }
     }
 
-    /** Ends the connection, unless the whole body was read. */
+    /** Releases the connection for reuse if the whole body was read, and closes it otherwise. */
     @Override
     public void close() {
         if (!closed) {

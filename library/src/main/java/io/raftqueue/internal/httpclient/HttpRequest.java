@@ -5,17 +5,17 @@ import java.util.List;
 /**
  * A request to a server.
  *
- * @param target the path with its query, percent-encoded
- * @param headers names and values in turns, in printable ASCII
+ * @param target the path and query, percent-encoded
+ * @param headers alternating names and values, in printable ASCII
  */
-@SuppressWarnings("ArrayRecordComponent") // nobody compares them
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record HttpRequest(String method, String target, List<String> headers, byte[] body) {
     public HttpRequest {
         check(target, '!');
         headers.forEach(each -> check(each, ' '));
     }
 
-    /** The text stays out of the exception: it may be a token. */
+    /** The exception omits the text, which may be a token. */
     private static void check(String text, char lowest) {
         for (int i = 0; i < text.length(); i++) {
             if (text.charAt(i) < lowest || text.charAt(i) > '~') {
@@ -24,7 +24,9 @@ public record HttpRequest(String method, String target, List<String> headers, by
         }
     }
 
-    /** @param prefix of the target: a proxy needs the scheme and the server there */
+    /**
+     * @param prefix prepended to the target: a proxy needs the scheme and authority there
+     */
     String head(String prefix, String host) {
         var head = new StringBuilder(method).append(' ').append(prefix).append(target);
         head.append(" HTTP/1.1\r\nHost: ").append(host).append("\r\nUser-Agent: raftqueue\r\n");

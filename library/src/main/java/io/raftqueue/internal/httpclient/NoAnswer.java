@@ -9,17 +9,17 @@ import java.security.cert.CertificateNotYetValidException;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
 
-/** Says in plain words why a request had no answer, and what to do. */
+/** Explains why a request got no response, and how to fix it. */
 public final class NoAnswer {
     private static final String NO_TLS = "unrecognized ssl message";
 
     private NoAnswer() {}
 
     /**
-     * The reason of a failure of a {@link ConnectionPool}.
+     * Describes a failure of a {@link ConnectionPool}.
      *
-     * @param trust says how to trust another CA
-     * @param plain says how to go without https
+     * @param trust a hint on how to trust another CA
+     * @param plain a hint on how to connect without HTTPS
      */
     public static String reason(IOException failure, String trust, String plain) {
         if (failure instanceof SSLException || failure.getCause() instanceof SSLException) {
@@ -27,28 +27,28 @@ public final class NoAnswer {
         } else if (failure instanceof NotSentException) {
             return Causes.oneLine(failure);
         } else if (failure instanceof SocketTimeoutException) {
-            return "no answer in time";
+            return "no response in time";
         }
-        return "no whole HTTP answer, as from a proxy that cuts it, a Raft address, or a port for https only: "
-                + Causes.oneLine(failure);
+        return "incomplete HTTP response, as from a proxy that truncates it, a Raft address, or an https-only "
+                + "port: " + Causes.oneLine(failure);
     }
 
     private static String ofTls(Throwable failure, String trust, String plain) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateExpiredException) {
                 return "its certificate has expired (" + cause.getMessage()
-                        + "): the same \"queue certs\" line as before" + " renews it";
+                        + "): rerun the same \"queue certs\" command to renew it";
             } else if (cause instanceof CertificateNotYetValidException) {
                 return "its certificate is not valid yet (" + cause.getMessage()
-                        + "): correct the clock of this machine, or of the one that made it";
+                        + "): correct the clock of this machine, or of the one that issued it";
             } else if (cause instanceof CertificateException && isAboutName(cause)) {
                 return "its certificate is not for this name or address (" + Causes.oneLine(cause)
-                        + "): use one that it has, or add this one by \"queue certs\"";
+                        + "): use one that it lists, or add this one with \"queue certs\"";
             }
         }
         String message = Causes.oneLine(failure);
         if (message.contains("PKIX") || message.contains("unable to find valid certification path")) {
-            return "its certificate is of another CA than those that are trusted: " + trust;
+            return "its certificate is from an untrusted CA: " + trust;
         } else if (message.toLowerCase(Locale.ROOT).contains(NO_TLS)) {
             return "it speaks plain HTTP and not https: " + plain;
         }

@@ -5,7 +5,10 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 
-/** No connection could be made, so the server has nothing of the request. Its message is for people, unless its cause is of TLS. */
+/**
+ * Thrown if no connection could be established, so the server did not receive the request. The message is suitable for
+ * users, unless the cause is a TLS error.
+ */
 public final class NotSentException extends ConnectException {
     private static final long serialVersionUID = 1L;
 

@@ -24,12 +24,15 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
-/** One connection to a server, through Java's HTTP proxy if there is one. One thread uses it at a time; any may close it. */
+/**
+ * One connection to a server, through the JVM's HTTP proxy if one is configured. Used by one thread at a time; any
+ * thread may close it.
+ */
 final class ServerConnection {
     private static final int CONNECT_MILLIS = 2_000;
     private static final int BUFFER_BYTES = 16 << 10;
 
-    /** The JDK copies what is written into native memory, and each thread keeps that. */
+    /** Bounds each write, because the JDK copies it into a native buffer that each thread retains. */
     private static final int PIECE_BYTES = 128 << 10;
 
     private final HostPort server;
@@ -47,7 +50,7 @@ final class ServerConnection {
      * Connects.
      *
      * @param tls null for plain HTTP
-     * @param turn a host may have several addresses: which of them to take
+     * @param attempt selects one of the host's addresses, round-robin
      */
     void open(@Nullable SSLContext tls, int turn) throws IOException {
         HostPort proxy = proxy(tls == null ? "http" : "https");
@@ -57,10 +60,11 @@ final class ServerConnection {
             List<InetSocketAddress> all = (proxy == null ? server : proxy).resolveAll(0);
             socket.connect(all.get(Math.floorMod(turn, all.size())), CONNECT_MILLIS);
         } catch (IOException e) {
-            throw proxy == null ? e : new ConnectException("proxy " + proxy + " is not reached: " + Causes.oneLine(e));
+            throw proxy == null ? e : new ConnectException("proxy " + proxy + " is unreachable: " + Causes.oneLine(e));
         }
         if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
-            // The system chose the server's port for this end. A node must be able to listen there at once.
+            // TCP self-connect: the OS chose the server's port as the local port. Reset, so that a node can bind it
+            // immediately.
             socket.setSoLinger(true, 0);
             throw new ConnectException("connection refused");
         }
@@ -90,8 +94,8 @@ final class ServerConnection {
         socket.getOutputStream().write(head(new HttpRequest("CONNECT", server.toString(), List.of(), new byte[0])));
         int status = AnswerHead.read(socket.getInputStream()).status();
         if (status >= 300) {
-            throw new ConnectException("proxy " + proxy + " answers HTTP " + status
-                    + ": let it pass this server, or add the server to http.nonProxyHosts");
+            throw new ConnectException("proxy " + proxy + " responds with HTTP " + status
+                    + ": allow this server in the proxy, or add the server to http.nonProxyHosts");
         }
     }
 
@@ -117,7 +121,8 @@ final class ServerConnection {
             }
             out.flush();
         } catch (IOException notTaken) {
-            AnswerHead refusal = AnswerHead.read(in); // it may have said why; if not, this fails too
+            AnswerHead refusal =
+                    AnswerHead.read(in); // the server may have sent an early response; if not, this fails too
             return new AnswerHead(refusal.status(), false, refusal.headers());
         }
         return AnswerHead.read(in);
@@ -127,18 +132,18 @@ final class ServerConnection {
         return in;
     }
 
-    /** For how long a read waits from now on. */
+    /** Sets the timeout of subsequent reads. */
     void allowSilence(int millis) {
         try {
             channel.socket().setSoTimeout(millis);
         } catch (SocketException closed) {
-            // the next read says so
+            // the next read reports it
         }
     }
 
     /**
-     * Whether nothing came since the last answer, such as the end. Nobody could tell whether a request on a connection that has
-     * ended was applied.
+     * Whether nothing, not even end of stream, has arrived since the last response. Checked before reuse, because the
+     * outcome of a request sent on a closed connection would be unknown.
      */
     boolean isQuiet() {
         try {
@@ -151,23 +156,23 @@ final class ServerConnection {
         }
     }
 
-    /** The time for its request is over. */
+    /** Closes the connection because its request timed out. */
     void timeOut() {
         overdue = true;
         close();
     }
 
-    /** A failure of this connection, or the timeout that caused it. */
+    /** Returns the failure, or a timeout exception if a timeout caused it. */
     IOException explained(IOException failure) {
-        return overdue ? new SocketTimeoutException("no whole answer in time") : failure;
+        return overdue ? new SocketTimeoutException("no complete response in time") : failure;
     }
 
-    /** Ends what a thread does with it, and never waits: so there is no farewell of TLS. */
+    /** Aborts any I/O in progress. Never blocks, and therefore sends no TLS close_notify. */
     void close() {
         try {
             channel.close();
         } catch (IOException e) {
-            // its descriptor is free all the same
+            // the descriptor is released anyway
         }
     }
 }

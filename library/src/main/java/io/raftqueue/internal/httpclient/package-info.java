@@ -1,16 +1,17 @@
 /**
- * As much of HTTP/1.1 as the Java client and the command line need, on the thread that asks.
+ * A minimal blocking HTTP/1.1 client for the Java client and the command line. Requests run on the calling thread.
  *
- * <p>{@code ConnectionPool} sends an {@code HttpRequest} over one of the {@code ServerConnection}s to its server. The
- * {@code HttpAnswer} is an {@code AnswerHead} and an {@code AnswerBody}; at its end, the connection is free again.
- * {@code NotSentException} and {@code ErrorAnswers} tell whether a request that failed may have been applied, and {@code
- * NoAnswer} why it failed.
+ * <p>{@code ConnectionPool} sends an {@code HttpRequest} over one of its {@code ServerConnection}s. The
+ * {@code ClientResponse} consists of a {@code ResponseHead} and a {@code ResponseBody}; once it is consumed, the
+ * connection can be reused. {@code NotSentException} and {@code ErrorResponses} determine whether a failed request may
+ * have been applied, and {@code ConnectionErrors} explains why it failed.
  *
- * <p>The JDK's HttpClient is not used. It hands each request through several threads, which takes ten times as long, and all
- * callers of a client wait for its one request. To start and end it takes longer than all the rest of a command.
+ * <p>The JDK's HttpClient is not used. It passes each request through several threads, which takes ten times as long,
+ * and all callers of a client wait for its single request in flight. Starting and stopping it also takes longer than
+ * the rest of a command.
  *
- * <p>Invariants ({@code ConnectionPoolTest}): a request is never sent twice, every wait has an end, and a body that is not whole
- * fails.
+ * <p>Invariants ({@code ConnectionPoolTest}): a request is never sent twice, every wait is bounded, and a truncated
+ * body fails.
  */
 @NullMarked
 package io.raftqueue.internal.httpclient;

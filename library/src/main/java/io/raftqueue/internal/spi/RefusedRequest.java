@@ -1,17 +1,17 @@
 package io.raftqueue.internal.spi;
 
 /**
- * The state's answer to a numbered request, where the API has no word for it. A look at the queue cannot replace it: a repeated
- * request needs its first answer, and the queue may have changed since.
+ * The state machine's rejection of a numbered request, for which the public API has no exception. Inspecting the queue
+ * is no substitute: a retried request needs its original result, and the queue may have changed since.
  */
 public final class RefusedRequest extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** What was in the way. */
+    /** The reason for the rejection. */
     public enum Why {
         NO_SUCH_QUEUE,
         LEASED,
-        /** The state does not know the session, or the answer to this number. */
+        /** The state machine does not know the session, or the result for this request number. */
         SESSION_OVER
     }
 

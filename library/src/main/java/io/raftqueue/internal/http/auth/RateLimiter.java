@@ -6,16 +6,16 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * How often each client asked. A client with {@code rate=100/s} may make 100 requests at once, and then one each 10 ms;
- * with {@code rate=30/m}, one each 2 s.
+ * Limits the request rate of each client. With {@code rate=100/s}, a client may send a burst of 100 requests and then
+ * one every 10 ms; with {@code rate=30/m}, one every 2 s.
  */
 final class RateLimiter {
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
-    /** For each name: the time, by {@link System#nanoTime()}, until which its requests so far take up its rate. */
+    /** For each client name, the {@link System#nanoTime()} until which its past requests use up its rate. */
     private final Map<String, Long> takenUntil = new ConcurrentHashMap<>();
 
-    /** Throws a refusal with 429 if the client asks too often. */
+    /** Rejects the request with 429 if the client exceeds its rate. */
     void check(Client client) {
         if (client.perMinute() > 0) {
             long wait = take(client, System.nanoTime());
@@ -23,14 +23,18 @@ final class RateLimiter {
                 long seconds = Math.max(1, (wait + 999_999_999) / 1_000_000_000);
                 throw Problem.TOO_OFTEN.refuse(
                         "client " + client.name() + " may make " + client.perMinute()
-                                + " requests a minute on each node; the rate in the access file can be raised",
+                                + " requests a minute on each node; slow down, or raise its rate in the "
+                                + "access file",
                         "Retry-After",
                         Long.toString(seconds));
             }
         }
     }
 
-    /** How long the client has to wait, in nanoseconds; if not at all, the request counts. */
+    /**
+     * Returns how long the client must wait, in nanoseconds. If the result is not positive, the request is admitted and
+     * counted.
+     */
     long take(Client client, long now) {
         long each = MINUTE_NANOS / client.perMinute();
         long burst = Math.max(1, client.perMinute() / 60) * each;
@@ -43,12 +47,14 @@ final class RateLimiter {
         return wait[0];
     }
 
-    /** Forgets the clients that may ask as often as new ones: names in the access file come and go. */
+    /**
+     * Removes clients whose allowance is fully restored, so that names removed from the access file do not accumulate.
+     */
     void forgetIdle(long now) {
         takenUntil.values().removeIf(until -> until - now <= 0);
     }
 
-    /** How many clients are known. */
+    /** Returns the number of tracked clients. */
     int size() {
         return takenUntil.size();
     }

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Requests for operators and their tools: members, liveness, readiness, metrics, snapshot. */
+/** The routes for operators and their tools: members, liveness, readiness, metrics and snapshots. */
 record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl accessControl) {
     private static final Duration SNAPSHOT_DEADLINE = Duration.ofMinutes(5);
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
@@ -94,7 +94,7 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
             answer = Response.text(answer.status(), answer.status() == 200 ? "ready\n" : "not ready\n")
                     .with("Cache-Control", "no-store");
         }
-        // A new node has no token yet. It joins there, by its certificate.
+        // A new node has no token yet. It joins at this address, using its certificate.
         for (MemberStatus member : status.members()) {
             if (member.self()) {
                 answer = answer.with("Raft-Address", member.raftAddress());
@@ -104,8 +104,8 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
     }
 
     /**
-     * One line for each check, with the reason if it failed. The status is 200 while only sends are refused: a load
-     * balancer that took all nodes away would stop the receives too, which make room for sends.
+     * Returns one line per check, with the reason if it failed. The status stays 200 if only sends are rejected: a load
+     * balancer that removed all nodes would also stop the receives that free up space.
      */
     private static Response readiness(NodeStatus status) {
         var lines = new StringBuilder();
@@ -123,7 +123,7 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
             check(lines, "ready", true, "");
         }
         if (!status.sendsRefused().isEmpty()) {
-            lines.append("[!] sends are refused, receives go on: ")
+            lines.append("[!] sends are rejected, receives still work: ")
                     .append(status.sendsRefused())
                     .append('\n');
         }

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** {@code GET /backup}: the node writes the backup on a thread of its own, as fast as the client reads it. */
+/** Serves {@code GET /backup}. The node writes the backup on a dedicated thread, as fast as the client reads it. */
 final class BackupRoute {
-    /** For the first piece, before which the node writes a snapshot. */
+    /** The timeout for the first chunk, before which the node writes a snapshot. */
     private static final Duration FIRST = Duration.ofMinutes(5);
 
     private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
@@ -35,7 +35,7 @@ final class BackupRoute {
         call.within(FIRST);
         if (busy.getAndSet(true)) {
             throw Problem.OVERLOADED.refuse(
-                    "another backup of this node is under way: retry when it has ended, or ask another node");
+                    "another backup of this node is in progress: retry when it has finished, or use " + "another node");
         }
         var stream = new Stream();
         call.whenHungUp(true, stream::close);
@@ -48,7 +48,7 @@ final class BackupRoute {
         thread.setDaemon(true);
         try {
             thread.start();
-        } catch (OutOfMemoryError e) { // there may be no thread left now, but later
+        } catch (OutOfMemoryError e) { // thread creation may succeed on a later attempt
             busy.set(false);
             throw e;
         }
@@ -71,7 +71,10 @@ final class BackupRoute {
         stream.end(failure);
     }
 
-    /** Passes each piece from the node's thread to the network, which asks for it when it has sent the one before. */
+    /**
+     * Hands chunks from the backup thread to the I/O thread, which requests each one after it has sent the previous
+     * one.
+     */
     private static final class Stream extends OutputStream implements Response.Rest {
         private static final byte[] NOTHING = {};
 
@@ -111,7 +114,7 @@ final class BackupRoute {
             }
             CompletableFuture<byte[]> wish = wanted;
             if (closed || wish == null) {
-                throw new IOException("the client is gone");
+                throw new IOException("the client has disconnected");
             }
             wanted = null;
             return wish;
@@ -125,11 +128,11 @@ final class BackupRoute {
                     awaitWish().completeExceptionally(failure);
                 }
             } catch (IOException gone) {
-                // Nobody waits for the end.
+                // The client has disconnected, so there is no one to notify.
             }
         }
 
-        /** The client is gone. */
+        /** Called when the client has disconnected. */
         @Override
         public synchronized void close() {
             closed = true;

@@ -17,15 +17,15 @@ import java.util.NoSuchElementException;
  * The messages of a batch: an array of payloads, or an object with an array of messages:
  * {@code {"messages":[{"payload":…,"key":"A-1","group":"c42","delay":"5s","ttl":"1h","headers":{"source":"shop"}}]}}.
  *
- * <p>Each is read when its turn comes, because all of them together would take many times the memory of the body.
+ * <p>Messages are parsed lazily, because parsing them all at once would take many times the memory of the body.
  */
 final class BatchJson extends AbstractCollection<EncodedMessage> {
     private static final String NAME = "messages";
 
-    /** Compact, with something behind its end. */
+    /** The compacted JSON, followed by leftover bytes. */
     private final byte[] json;
 
-    /** Where the first element is. */
+    /** The offset of the first element. */
     private final int from;
 
     private final boolean ofPayloads;
@@ -43,7 +43,9 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
         this.size = count;
     }
 
-    /** @param body is overwritten */
+    /**
+     * @param body overwritten by this method
+     */
     static BatchJson of(byte[] body) {
         try {
             if (!Json.isJson(body)) {
@@ -65,19 +67,19 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
                 return value + 1;
             }
         }
-        throw new IOException("it is no object with an array \"" + NAME + "\" and nothing else");
+        throw new IOException("it must be an object with an array \"" + NAME + "\" and nothing else");
     }
 
     private static Problem.Refusal refusal(IOException e) {
         return SendJson.refusal(NAME, e);
     }
 
-    /** The options of the message that was read last. */
+    /** Returns the options of the most recently parsed message. */
     SendOptions options() {
         return options;
     }
 
-    /** How it was understood. */
+    /** Returns how the body was interpreted. */
     ReadAsHeader readAs() {
         var first = new JsonSplitter(json, from);
         return !ofPayloads

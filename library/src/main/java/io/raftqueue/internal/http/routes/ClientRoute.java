@@ -15,13 +15,13 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** {@code POST /client}: all that {@link io.raftqueue.RaftQueueClient} asks for. */
+/** Serves {@code POST /client}, the endpoint for all requests of {@link io.raftqueue.RaftQueueClient}. */
 record ClientRoute(RaftNode node, AccessControl accessControl) {
     private static final int MOST_BYTES = 32 << 20;
     private static final Duration USUAL = Duration.ofSeconds(15);
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(75);
 
-    /** The messages, and the answer that has them. */
+    /** One copy for the messages, and one for the serialized response. */
     private static final int COPIES = 2;
 
     private static final String BYTES = "application/octet-stream";
@@ -34,7 +34,7 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
     private CompletableFuture<Response> answer(Call call) {
         ClientService service = NodeInternals.of(node).clientService();
         if (service == null) {
-            throw Problem.NOT_FOUND.refuse("this node serves no clients of the library");
+            throw Problem.NOT_FOUND.refuse("this node does not serve Java clients");
         }
         ClientRequest request = ClientRequest.decode(call.takeBody());
         boolean waits = request instanceof ClientRequest.Await;
@@ -42,7 +42,7 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
             call.waits();
         }
         call.within(waits ? LONGEST_WAIT : USUAL);
-        // While nothing is applied: an answer must not be refused later.
+        // Reserve before anything is applied: afterwards the request can no longer be rejected.
         call.responseMemory().expect(COPIES * service.likelyBytes(request));
         List<String> ofOperators = ClientService.ofOperators(request);
         CompletableFuture<byte[]> answer =
@@ -55,7 +55,7 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
         }
         return answer.handle((bytes, failure) -> {
             if (failure != null && isCancelled(failure)) {
-                throw Problem.CLOSING.refuse("the wait was ended: ask another node");
+                throw Problem.CLOSING.refuse("the wait was interrupted: use another node");
             } else if (failure != null) {
                 throw new CompletionException(failure);
             }

@@ -34,7 +34,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** {@code /send}, {@code /recieve} (also as {@code /receive}), {@code /stats}, {@code /join}, and {@code GET /}. */
+/**
+ * The comment API: {@code /send}, {@code /recieve} (also as {@code /receive}), {@code /stats}, {@code /join}, and
+ * {@code GET /}.
+ */
 public final class CommentRoutes {
     /** The queue of the comments. */
     public static final String QUEUE = "default";
@@ -72,7 +75,7 @@ public final class CommentRoutes {
         try {
             comment = Comment.parse(call.body());
         } catch (IOException e) {
-            throw Problem.MALFORMED.refuse("the body is no comment: " + Json.complaint(e));
+            throw Problem.MALFORMED.refuse("the body is not a comment: " + Json.complaint(e));
         }
         return NumberedRequest.of(call, node, queue.withTimeout(timeout))
                 .sendAsync(SendJson.message(comment.toJson(), Response.JSON))
@@ -152,7 +155,7 @@ public final class CommentRoutes {
         Json.object(body, (name, value) -> {
             boolean known = name.equals("id") || name.equals("address");
             if (!known || given.containsKey(name)) {
-                throw new IOException("key " + Uri.shortened(name) + (known ? " is there twice" : " is unknown"));
+                throw new IOException("key " + Uri.shortened(name) + (known ? " appears twice" : " is unknown"));
             }
             given.put(name, Json.text(name, value));
         });
@@ -168,7 +171,7 @@ public final class CommentRoutes {
 
     private CompletableFuture<Response> front(Call call) {
         if (!call.principal().seesDetails()) {
-            return CompletableFuture.completedFuture(Response.text(200, "ok\n")); // to OPTIONS, as HAProxy asks
+            return CompletableFuture.completedFuture(Response.text(200, "ok\n")); // for HAProxy's OPTIONS health check
         }
         NodeStatus status = node.status();
         String url = ownUrl.apply(call);

@@ -40,17 +40,19 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Leases, receipts and dead letters over HTTP. */
+/** The routes for leases, receipts and dead letters. */
 record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     private static final int ACK_BYTES = 16 << 20;
     private static final int MOST_RECEIPTS = 1_000;
 
-    /** How long messages that did not reach their client may wait for a leader to release them: as long as any lease. */
+    /**
+     * How long to wait for a leader to release messages that did not reach their client: the maximum lease duration.
+     */
     private static final Duration RELEASE_TIMEOUT = TimeLimits.LONGEST_LEASE;
 
     void addTo(RestRoutes routes) {
         routes.on("POST", "/queues/{}/lease", Permission.onQueueInPath(RECEIVE), this::lease);
-        // The handler also checks the role send for each queue to which the ack sends.
+        // The handler also checks the send role for each queue that the ack sends to.
         routes.numbered(
                 "POST",
                 "/queues/{}/deliveries/{}/ack",
@@ -92,7 +94,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         return released;
     }
 
-    /** Tries again while that may help: a full disk or an overload may pass long before the leases do. */
+    /** Retries transient failures: a full disk or an overload may clear long before the leases expire. */
     private static void release(
             Call call, RaftQueue<EncodedMessage> queue, List<String> receipts, CompletableFuture<List<String>> done) {
         var unused = queue.settleAsync(receipts, Settlement.release()).whenComplete((stale, failure) -> {
@@ -112,7 +114,10 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 && !(known instanceof ClosedException || known instanceof NodeFailedException);
     }
 
-    /** Messages that do not reach their client are released, so others can receive them at once. */
+    /**
+     * Builds the response. Messages that do not reach the client are released, so that others can receive them
+     * immediately.
+     */
     private static Response leased(Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased) {
         if (leased.isEmpty()) {
             return Response.empty(204);
@@ -129,7 +134,10 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         });
     }
 
-    /** The body may have messages to send in the same step: {@code {"sends":[{"queue":"mails","payload":"hi"}]}}. */
+    /**
+     * The body may contain messages to send atomically with the ack:
+     * {@code {"sends":[{"queue":"mails","payload":"hi"}]}}.
+     */
     private CompletableFuture<Response> ack(Call call) {
         Duration timeout = TimeParameters.timeout(call);
         if (Json.saysNothing(call.body())) {
@@ -163,8 +171,8 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         return queues.queue(call, timeout).settleAsync(List.of(receipt), how).thenApply(stale -> {
             if (!stale.isEmpty()) {
                 throw Problem.STALE.refuse(
-                        "nothing was done: the message was delivered again, became a dead letter or was"
-                                + " removed in the meantime, or it is of another queue");
+                        "nothing was done: the message was delivered again, became a dead letter or was "
+                                + "removed in the meantime, or it belongs to another queue");
             }
             return Response.empty(204);
         });
@@ -217,7 +225,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
             }
             while (parser.nextToken() != JsonToken.END_ARRAY) {
                 if (parser.currentToken() != JsonToken.VALUE_STRING || receipts.size() == MOST_RECEIPTS) {
-                    throw new IOException("it is 1 to " + MOST_RECEIPTS + " strings");
+                    throw new IOException("it must have 1 to " + MOST_RECEIPTS + " strings");
                 }
                 receipts.add(parser.getText());
             }
@@ -234,7 +242,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         long id = call.uri().id("id");
         int max = call.uri().number("max", 1, Integer.MAX_VALUE / 10, 0);
         if ((id == 0) == (max == 0)) {
-            throw Problem.MALFORMED.refuse("say which messages: ?id=12 for one, or ?max=1000 for the first ones");
+            throw Problem.MALFORMED.refuse("specify the messages: ?id=12 for one, or ?max=1000 for the first ones");
         }
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
         return queues.inTurn(queue, timeout, inTime -> {
@@ -260,14 +268,14 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                     throw Problem.NOT_FOUND.refuse("there is no message " + id + " in queue " + queue.name());
                 } else if (there.get(0).state() == MessageState.LEASED) {
                     throw Problem.LEASED.refuse("message " + id + " is leased until "
-                            + there.get(0).until() + ": delete it when the lease has ended");
-                } // else its lease has just ended
+                            + there.get(0).until() + ": delete it after the lease has ended");
+                } // otherwise its lease has just ended, so retry
             }
             return Response.empty(204);
         });
     }
 
-    /** The parameter {@code state}; by default all states but dead. */
+    /** Parses the {@code state} parameter; the default is all states except dead. */
     static Set<MessageState> states(Call call) {
         String given = call.uri().parameter("state");
         if (given == null) {
@@ -278,14 +286,15 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 return EnumSet.of(state);
             }
         }
-        throw Problem.MALFORMED.refuse("state is " + Uri.shortened(given) + ": it is ready, leased, delayed or dead");
+        throw Problem.MALFORMED.refuse(
+                "state is " + Uri.shortened(given) + ": it must be ready, leased, delayed or dead");
     }
 
     private static String name(Enum<?> what) {
         return what.name().toLowerCase(Locale.ROOT);
     }
 
-    /** The answer with messages that are shown and not removed. */
+    /** Returns the response for browsed messages. */
     static Response shown(List<MessageStatus<EncodedMessage>> messages, ResponseMemory memory) {
         return MessageJson.list(
                 messages.stream().map(each -> each.message().payload()).toList(),

@@ -12,8 +12,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.regex.Pattern;
 
 /**
- * A request that may be repeated without a key: the client names its session and numbers its requests, and the cluster applies each
- * once. The headers are {@code Raftqueue-Session} and {@code Raftqueue-Request}.
+ * A request that is idempotent without an idempotency key: the client names its session and numbers its requests, and
+ * the cluster applies each one once. The headers are {@code Raftqueue-Session} and {@code Raftqueue-Request}.
  */
 final class NumberedRequest {
     private static final String SESSION = "Raftqueue-Session";
@@ -23,7 +23,10 @@ final class NumberedRequest {
 
     private NumberedRequest() {}
 
-    /** The queue itself, or a handle for this numbered request. Throws a refusal if the headers are malformed. */
+    /**
+     * Returns a view of the queue for this request if it is numbered, otherwise the queue itself. Rejects malformed
+     * headers.
+     */
     static <T> RaftQueue<T> of(Call call, RaftNode node, RaftQueue<T> queue) {
         String session = call.header(SESSION);
         String request = call.header(REQUEST);
@@ -31,33 +34,36 @@ final class NumberedRequest {
             return queue;
         } else if (session == null || !NAME.matcher(session).matches()) {
             throw Problem.MALFORMED.refuse(
-                    "header " + SESSION
-                            + " is a name that nobody else uses, such as a random UUID: 16 to 128 printable characters without blanks");
+                    "header " + SESSION + " must be a unique name, such as a random UUID: 16 to 128 printable "
+                            + "characters without spaces");
         } else if (request == null || !NUMBER.matcher(request).matches()) {
-            throw Problem.MALFORMED.refuse("header " + REQUEST
-                    + " is the number of the request in its session: 1, and one more for each that follows");
+            throw Problem.MALFORMED.refuse(
+                    "header " + REQUEST + " must be the sequence number of the request in its session, starting at 1");
         }
         RaftQueue<T> numbered = NodeInternals.of(node).numbered(queue, number(session), Long.parseLong(request));
         if (numbered == null) {
-            throw Problem.MALFORMED.refuse("this node takes no numbered requests: leave " + SESSION + " out");
+            throw Problem.MALFORMED.refuse("this node does not support numbered requests: leave " + SESSION + " out");
         }
         return numbered;
     }
 
-    /** Then the state's answer is all that counts: the queue may have changed since the request came first. */
+    /**
+     * Whether the request is numbered. If so, only the state machine's result counts: the queue may have changed since
+     * the first attempt.
+     */
     static boolean is(Call call) {
         return call.header(SESSION) != null || call.header(REQUEST) != null;
     }
 
-    /** Throws a refusal if the request is numbered: its client would rely on that, and repeat it. */
+    /** Rejects the request if it is numbered, because its client would rely on deduplication and retry it. */
     static void refuse(Call call) {
         if (is(call)) {
-            throw Problem.MALFORMED.refuse("this request takes no number, and nothing was done: leave " + SESSION
+            throw Problem.MALFORMED.refuse("this request cannot be numbered, and nothing was done: leave " + SESSION
                     + " and " + REQUEST + " out; they are for requests that send, settle, requeue or delete messages");
         }
     }
 
-    /** The state knows sessions by numbers. */
+    /** Hashes a session name to the numeric id that the state machine uses. */
     private static long number(String session) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(session.getBytes(StandardCharsets.UTF_8));

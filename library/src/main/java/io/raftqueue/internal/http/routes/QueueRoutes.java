@@ -42,7 +42,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Queues and their messages over HTTP.
+ * The routes for queues and their messages.
  *
  * @param blocking runs the calls that have no asynchronous form
  */
@@ -51,7 +51,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     private static final int BATCH_BYTES = 16 << 20;
     private static final int MOST_AT_ONCE = 100;
 
-    /** Most bytes of payloads in one answer, unless it has a single message. */
+    /** The maximum total payload bytes of a response, unless it has only one message. */
     static final long ANSWER_BYTES = 4 << 20;
 
     void addTo(RestRoutes routes) {
@@ -76,11 +76,11 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         return checked(call.uri().path().get(1));
     }
 
-    /** The name of a queue that a client gave. Throws a refusal if no path could name it. */
+    /** Validates a queue name from a client, and rejects names that cannot appear in a path. */
     static String checked(String name) {
         if (name.equals(".") || name.equals("..")) {
-            throw Problem.MALFORMED.refuse(
-                    "queue name " + Uri.shortened(name) + " is not usable: clients and proxies take it for a way up");
+            throw Problem.MALFORMED.refuse("queue name " + Uri.shortened(name)
+                    + " is not usable: clients and proxies treat it as a relative path");
         }
         try {
             return Name.checked("queue name", name);
@@ -95,7 +95,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     static Problem.Refusal unknown(String queue) {
-        return Problem.NOT_FOUND.refuse("there is no queue " + queue + ": the first send, or PUT, makes it");
+        return Problem.NOT_FOUND.refuse("there is no queue " + queue + ": the first send, or PUT, creates it");
     }
 
     private CompletableFuture<Response> send(Call call) {
@@ -104,7 +104,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         String given = call.header("Content-Type");
         if (given != null && !CONTENT_TYPE.matcher(given).matches()) {
             throw Problem.MALFORMED.refuse(
-                    "Content-Type is " + Uri.shortened(given) + ": it is up to 255 printable ASCII characters");
+                    "Content-Type is " + Uri.shortened(given) + ": it must be at most 255 printable ASCII characters");
         }
         String contentType = MessageJson.contentType(given, call.body());
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
@@ -120,7 +120,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         Unsupported.refuseIdempotencyKey(call);
         BatchJson batch = BatchJson.of(call.takeBody());
         if (batch.isEmpty() && NumberedRequest.is(call)) {
-            throw Problem.MALFORMED.refuse("an empty batch takes no number: the cluster would not hear of it");
+            throw Problem.MALFORMED.refuse("an empty batch cannot be numbered: it would not reach the cluster");
         }
         ReadAsHeader readAs = batch.readAs();
         return queue(call, timeout)
@@ -165,10 +165,10 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         Unsupported.refuseIdempotencyKey(call);
         Unsupported.refuseBody(call);
         String name = name(call);
-        // The queue is asked twice, and the wait is in between.
+        // The queue is polled twice, with the wait in between.
         call.within(timeout.multipliedBy(2).plus(wait));
         var receiver = new Receiver<>(call, node, name, max, timeout, wait, asking, givingBack);
-        // First without a wait: that also tells whether the queue exists.
+        // Poll without waiting first, which also reveals whether the queue exists.
         return receiver.take(Duration.ZERO).thenCompose(came -> {
             boolean none = isEmpty.test(came);
             if (none && node.queueStats(name) == null) {
@@ -195,7 +195,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         });
     }
 
-    /** Up to {@code limit} messages with ids from {@code from} on, but no more than fit into an answer. */
+    /** Returns up to {@code limit} messages starting at id {@code from}, but no more than fit in a response. */
     private static List<MessageStatus<EncodedMessage>> first(
             RaftQueue<EncodedMessage> queue, Set<MessageState> states, long from, int limit, ResponseMemory memory) {
         var messages = new ArrayList<MessageStatus<EncodedMessage>>();
@@ -223,7 +223,8 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         boolean dead = "dead".equals(call.uri().parameter("state"));
         if (!dead && call.uri().parameter("state") != null) {
             throw Problem.MALFORMED.refuse(
-                    "state is dead, for the dead letters; without it, ready and delayed messages are removed");
+                    "state must be dead, to purge the dead letters; without it, ready and delayed "
+                            + "messages are removed");
         }
         RaftQueue<EncodedMessage> queue = queue(call, timeout);
         return inTurn(queue, timeout, inTime -> {
@@ -235,7 +236,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         });
     }
 
-    /** Runs blocking work on one of a few threads, unless the time is over before one is free. */
+    /** Runs blocking work on the small blocking pool, unless the timeout expires before a thread is free. */
     CompletableFuture<Response> inTurn(
             RaftQueue<EncodedMessage> queue, Duration timeout, Function<RaftQueue<EncodedMessage>, Response> work) {
         long asked = System.nanoTime();
@@ -243,8 +244,9 @@ record QueueRoutes(RaftNode node, Executor blocking) {
                 () -> {
                     Duration left = timeout.minusNanos(System.nanoTime() - asked);
                     if (left.isNegative() || left.isZero()) {
-                        throw Problem.OVERLOADED.refuse("too many requests of this kind are under way on this node: its"
-                                + " turn did not come within " + TimeText.of(timeout));
+                        throw Problem.OVERLOADED.refuse(
+                                "too many requests of this kind are in flight on this node: this one could not "
+                                        + "start within " + TimeText.of(timeout));
                     }
                     return work.apply(queue.withTimeout(left));
                 },
@@ -268,7 +270,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         return CompletableFuture.completedFuture(Response.json(200, json(queue)).with("Cache-Control", "no-store"));
     }
 
-    /** No more fields than released clients know: some that were generated fail at any other. */
+    /** Do not add fields: some generated clients of earlier releases fail on unknown ones. */
     private static String json(QueueStats queue) {
         var json = new StringBuilder("{\"name\":").append(Json.quote(queue.name()));
         json.append(",\"depth\":").append(queue.depth());

@@ -10,28 +10,28 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header {@code Read-As} of an answer to a send. It says how the body was understood, and with a note if the client
- * may have meant something else: {@code Read-As: text; note="…"}. Such a body is stored all the same.
+ * The {@code Read-As} header of a send response. It reports how the body was interpreted, with a note if the client may
+ * have meant something else: {@code Read-As: text; note="…"}. The body is stored either way.
  *
- * @param what one word
- * @param note null when there is nothing to say
+ * @param kind the interpretation, in one word
+ * @param note null if there is none
  */
 record ReadAsHeader(String what, @Nullable String note) {
     private static final String HEADER = "Read-As";
     private static final int LONGEST = 500;
 
-    /** What {@code fetch} says of each string, also of JSON. */
+    /** The default content type that {@code fetch} sends for any string, including JSON. */
     private static final String FETCH = "text/plain;charset=UTF-8";
 
-    /** One payload. */
+    /** Describes a single payload. */
     static ReadAsHeader payload(String contentType, byte[] body) {
         MessageJson.Form form = MessageJson.Form.of(contentType, body);
         String note = null;
         if (form == MessageJson.Form.BYTES && MessageJson.isJson(contentType)) {
             note = "delivered as payloadBase64, because " + Json.oddity(body);
         } else if (form == MessageJson.Form.JSON && JsonSanitizer.mended(body) != body) {
-            note = "it has half a surrogate pair, as in a text that was cut within an emoji: in payload that is U+FFFD,"
-                    + " payloadBase64 has the body as it was sent";
+            note = "it has an unpaired surrogate, as in truncated text: payload has U+FFFD in its place, and "
+                    + "payloadBase64 has the body as it was sent";
         } else if (form == MessageJson.Form.TEXT && contentType.equals(FETCH) && Json.isContainer(body)) {
             note = "it is JSON: with Content-Type: application/json it is delivered as such";
         }
@@ -39,9 +39,9 @@ record ReadAsHeader(String what, @Nullable String note) {
     }
 
     /**
-     * An array of payloads, each as it stands.
+     * Describes an array of raw payloads.
      *
-     * @param first null if it is empty
+     * @param first the first element, or null if the array is empty
      */
     static ReadAsHeader payloads(byte @Nullable [] first) {
         boolean likeMessages = false;
@@ -50,13 +50,13 @@ record ReadAsHeader(String what, @Nullable String note) {
                     && first[0] == '{'
                     && MessageJson.members(first).containsKey("payload");
         } catch (IOException e) {
-            // A name is there twice: that is up to whoever sent it.
+            // A duplicate name in a payload is the sender's business.
         }
         return new ReadAsHeader(
                 "payloads",
                 likeMessages
-                        ? "each element is a payload as a whole; to give a payload with key, group or headers,"
-                                + " send {\"messages\":[...]}"
+                        ? "each element is a payload as a whole; to add a key, group or headers, send "
+                                + "{\"messages\":[...]}"
                         : null);
     }
 
@@ -64,7 +64,9 @@ record ReadAsHeader(String what, @Nullable String note) {
         return new ReadAsHeader("messages", null);
     }
 
-    /** @param dropped names of fields that no comment has */
+    /**
+     * @param dropped the names of unknown fields
+     */
     static ReadAsHeader comment(List<String> dropped) {
         return new ReadAsHeader(
                 "comment",
@@ -78,7 +80,7 @@ record ReadAsHeader(String what, @Nullable String note) {
         return answer.with(HEADER, note == null ? what : what + "; note=\"" + quotable(note) + "\"");
     }
 
-    /** Notes name what a client sent, so they must not end the header or its quotes. */
+    /** Escapes a note. Notes quote client input, which must not terminate the header or its quoted string. */
     private static String quotable(String text) {
         var quotable = new StringBuilder();
         for (int i = 0; i < text.length() && quotable.length() < LONGEST; i++) {

@@ -23,14 +23,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes or leases the messages for one request. If the client hangs up, or does not receive the whole answer, the
- * messages go back to their old places. A client that only closed its side may still read: it is told that nothing was
- * removed, once a removal in flight has ended and its messages are back.
+ * Takes or leases the messages for one request. If the client disconnects or does not receive the complete response,
+ * the messages are returned to their original positions. A client that only half-closed the connection may still be
+ * reading: once any removal in flight has completed and its messages are returned, it is told that nothing was removed.
  *
- * <p>When the server closes, only the wait ends, by closing the waiting handle. A removal in flight is finished.
- * Otherwise the queue is asked once more, without a wait.
+ * <p>On server shutdown only the wait is ended, by closing the waiting handle. A removal in flight completes; otherwise
+ * the queue is polled once more without waiting.
  *
- * @param <B> the type that has the messages
+ * @param <B> the type that holds the messages
  */
 final class Receiver<B> {
     /** Takes or leases messages, and waits up to {@code wait} for the first. */
@@ -38,15 +38,15 @@ final class Receiver<B> {
         CompletableFuture<B> ask(RaftQueue<EncodedMessage> queue, int max, Duration wait);
     }
 
-    /** Puts back messages that nobody needs any more; completes when others can receive them. */
+    /** Returns unwanted messages to the queue; completes when others can receive them. */
     interface GivingBack<B> {
         CompletableFuture<?> giveBack(B messages);
     }
 
-    /** Short, so that the server closes quickly even without a leader. */
+    /** Short, so that the server shuts down quickly even without a leader. */
     private static final Duration LAST_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Messages are kept beside the answer, because they may have to be put back. */
+    /** Messages are retained alongside the response, because they may have to be returned. */
     private static final int COPIES = 2;
 
     private final ResponseMemory memory;
@@ -62,16 +62,16 @@ final class Receiver<B> {
 
     private volatile boolean closing;
 
-    /** Why the messages are not wanted any more: the client hung up, or may not receive them. */
+    /** Why the messages are no longer wanted: the client disconnected, or its permission was revoked. */
     private volatile Problem.@Nullable Refusal gone;
 
     private volatile boolean givenUp;
     private volatile @Nullable CompletableFuture<?> current;
 
     /**
-     * A receiver of up to {@code max} messages.
+     * Creates a receiver for up to {@code max} messages.
      *
-     * @param wait how long the request will wait for the first
+     * @param wait how long the request will wait for the first message
      */
     Receiver(
             Call call,
@@ -108,15 +108,15 @@ final class Receiver<B> {
     }
 
     /**
-     * Receives messages, and waits up to {@code wait} for the first. Memory for the answer is reserved first, and the
-     * request is refused if there is none: that costs much less than to put messages back.
+     * Receives messages, waiting up to {@code wait} for the first. Reserves memory for the response first, and rejects
+     * the request if there is none, which is much cheaper than returning messages.
      */
     CompletableFuture<B> take(Duration wait) {
         memory.expect(COPIES * likelyBytes.getAsLong());
         if (wait.isZero()) {
             return cancellable(asking.ask(queue, max, wait)).thenCompose(this::wanted);
         }
-        memory.release(); // nothing is kept during a long wait
+        memory.release(); // hold no memory during a long poll
         return cancellable(asking.ask(waiting, max, wait))
                 .exceptionallyCompose(failure -> {
                     Problem.Refusal why = gone;
@@ -127,13 +127,16 @@ final class Receiver<B> {
                 .thenCompose(this::wanted);
     }
 
-    /** Makes the answer. The messages are put back if that fails, or if the client does not get all of it. */
+    /**
+     * Builds the response. The messages are returned to the queue if that fails, or if the client does not receive all
+     * of it.
+     */
     static Response answer(
             Call call, TakenMessages<EncodedMessage> taken, Function<List<EncodedMessage>, Response> made) {
         return answer(call, taken.messages().stream().map(Message::payload).toList(), taken::putBack, made);
     }
 
-    /** As above, for messages that {@code giveBack} puts back. */
+    /** Builds the response for messages that {@code giveBack} returns to the queue. */
     static Response answer(
             Call call,
             List<EncodedMessage> messages,
@@ -150,7 +153,7 @@ final class Receiver<B> {
         }
     }
 
-    /** Returns the messages, or puts them back if the client does not get them. */
+    /** Passes the messages on, or returns them to the queue if they are no longer wanted. */
     private CompletableFuture<B> wanted(B messages) {
         Problem.Refusal why = gone;
         return why != null
@@ -159,8 +162,9 @@ final class Receiver<B> {
     }
 
     private static Problem.Refusal hungUpRefusal() {
-        return Problem.HUNG_UP.refuse("nothing was removed: the client closed its side of the connection before"
-                + " there was an answer; keep it open until the answer has come");
+        return Problem.HUNG_UP.refuse(
+                "nothing was removed: the client closed its side of the connection before the response; keep it "
+                        + "open until the response arrives");
     }
 
     private static boolean isClosed(Throwable failure) {
@@ -176,13 +180,13 @@ final class Receiver<B> {
         return future;
     }
 
-    /** Ends the wait. A removal in flight is finished, because only its result tells whether anything was removed. */
+    /** Ends the wait. A removal in flight completes, because only its result shows whether anything was removed. */
     private void unwanted(Problem.Refusal why) {
         gone = why;
         waiting.close();
     }
 
-    /** The client has its answer: messages that still come are put back. */
+    /** Called after the client has got a response: messages that arrive later are returned to the queue. */
     private void cancel() {
         givenUp = true;
         CompletableFuture<?> pending = current;

@@ -9,7 +9,7 @@ import java.util.Set;
 
 /** Registers the routes of the REST API. They all report errors as {@code application/problem+json}. */
 record RestRoutes(Routes routes) {
-    /** The limit for routes without their own. */
+    /** Returns the default body limit. */
     int bodyLimit() {
         return routes.bodyLimit();
     }
@@ -38,7 +38,7 @@ record RestRoutes(Routes routes) {
         routes.add(method, path, new Route(unnumbered, permission, ProblemJson.FORMAT, bodyLimit, Set.of(traits)));
     }
 
-    /** Adds a route whose handler applies a {@link NumberedRequest} once. All others refuse such a request. */
+    /** Adds a route whose handler deduplicates a {@link NumberedRequest}. All other routes reject numbered requests. */
     void numbered(String method, String path, Permission permission, Call.Handler handler) {
         numbered(method, path, permission, bodyLimit(), handler);
     }

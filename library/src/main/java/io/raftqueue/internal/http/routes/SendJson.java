@@ -25,18 +25,20 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads messages and their options: one from headers and parameters, several from JSON. */
+/** Parses messages and their options: a single message from headers and parameters, or several from JSON. */
 final class SendJson {
-    /** One of several headers in one. What has another equals sign or comma is taken for a part of a value. */
+    /**
+     * One of several headers that {@code fetch} joined. Any further equals sign or comma is treated as part of a value.
+     */
     private static final Pattern JOINED = Pattern.compile("[^=, ]+=[^=,]*");
 
-    /** The same as people write it. A blank is taken for a part of a value: {@code to=5 Main St, apt=4}. */
+    /** The same for handwritten headers. A space is treated as part of a value: {@code to=5 Main St, apt=4}. */
     private static final Pattern WRITTEN = Pattern.compile("[^=, ]+=[^=, ]*");
 
-    /** Agents whose {@code fetch} does not name its mode. */
+    /** User agents whose {@code fetch} does not send Sec-Fetch-Mode. */
     private static final Pattern FETCH = Pattern.compile("(Deno|Bun)/.*");
 
-    /** Of a quoted key of 128 characters, each escaped. */
+    /** The length of a quoted key of 128 characters, all escaped. */
     private static final int LONGEST_KEY = 2 * 128 + 2;
 
     /** A message with its queue, if the request named one, and its options. */
@@ -44,7 +46,10 @@ final class SendJson {
 
     private SendJson() {}
 
-    /** {@code Idempotency-Key}, {@code Message-Header: name=value}, {@code ?group=}, {@code ?delay=}, {@code ?ttl=}. */
+    /**
+     * Parses {@code Idempotency-Key}, {@code Message-Header: name=value}, {@code ?group=}, {@code ?delay=} and
+     * {@code ?ttl=}.
+     */
     static SendOptions options(Call call) {
         SendOptions options = SendOptions.none();
         List<String> keys = call.headers("Idempotency-Key");
@@ -57,7 +62,8 @@ final class SendJson {
         for (String header : messageHeaders(call)) {
             int equals = header.indexOf('=');
             if (equals < 1) {
-                throw Problem.MALFORMED.refuse("Message-Header is " + Uri.shortened(header) + ": it is name=value");
+                throw Problem.MALFORMED.refuse(
+                        "Message-Header is " + Uri.shortened(header) + ": it must be name=value");
             }
             String name = header.substring(0, equals).trim();
             if (options.headers().containsKey(name)) {
@@ -80,7 +86,7 @@ final class SendJson {
         return options;
     }
 
-    /** The draft standard of the header writes its key as a quoted string. */
+    /** The IETF draft for this header specifies the key as a quoted string. */
     private static String unquoted(String key) {
         return key.length() <= LONGEST_KEY && key.matches("\"([^\"\\\\]|\\\\[\"\\\\])+\"")
                 ? key.substring(1, key.length() - 1).replaceAll("\\\\(.)", "$1")
@@ -88,8 +94,8 @@ final class SendJson {
     }
 
     /**
-     * Each {@code name=value}. Of several headers, {@code fetch} makes one, with a comma and a blank between them. If a
-     * name repeats in one, as in {@code tag=a, tag=b}, the rest is a part of the value.
+     * Returns each {@code name=value} pair. {@code fetch} joins repeated headers into one, separated by a comma and a
+     * space. If a name repeats within one header, as in {@code tag=a, tag=b}, the rest is part of the value.
      */
     private static List<String> messageHeaders(Call call) {
         List<String> headers = new ArrayList<>();
@@ -119,7 +125,9 @@ final class SendJson {
         }
     }
 
-    /** @param name of the array of messages */
+    /**
+     * @param name the name of the messages array
+     */
     static Problem.Refusal refusal(String name, IOException e) {
         return Problem.MALFORMED.refuse(
                 "the body does not say what to send, {\"" + name + "\":[{\"payload\":…}]}: " + Json.complaint(e));
@@ -130,7 +138,7 @@ final class SendJson {
         byte[] list = members.remove(name);
         List<byte[]> elements = list == null ? null : MessageJson.elements(list);
         if (elements == null || !members.isEmpty()) {
-            throw new IOException("it is no object with an array \"" + name + "\" and nothing else");
+            throw new IOException("it must be an object with an array \"" + name + "\" and nothing else");
         }
         var sendings = new ArrayList<Sending>();
         for (byte[] element : elements) {
@@ -151,7 +159,9 @@ final class SendJson {
         return new EncodedMessage(0, payload, contentType, Map.of(), Instant.EPOCH, null);
     }
 
-    /** @param number of this message, for whoever has to find what is wrong with it */
+    /**
+     * @param number the position of this message, for error messages
+     */
     static Sending sending(int number, byte[] json, boolean toQueue) throws IOException {
         try {
             return sending(members("it", json), toQueue);
@@ -181,19 +191,22 @@ final class SendJson {
         return new Sending(message, queue, options);
     }
 
-    /** As an answer shows a message: {@code payload} is JSON, or the text of another content type; {@code payloadBase64} any bytes. */
+    /**
+     * Parses a message in the form that responses use: {@code payload} is JSON, or text for other content types;
+     * {@code payloadBase64} holds arbitrary bytes.
+     */
     private static EncodedMessage message(Map<String, byte[]> members) throws IOException {
         byte[] payload = members.remove("payload");
         String base64 = text("payloadBase64", members.remove("payloadBase64"));
         String given = text("contentType", members.remove("contentType"));
         if (given != null && !QueueRoutes.CONTENT_TYPE.matcher(given).matches()) {
-            throw new IOException("contentType is not up to 255 printable ASCII characters");
+            throw new IOException("contentType must be at most 255 printable ASCII characters");
         }
         if (base64 != null) {
             try {
                 return message(Base64.getDecoder().decode(base64), given == null ? MessageJson.OCTETS : given);
             } catch (IllegalArgumentException e) {
-                throw new IOException("payloadBase64 is no Base64", e);
+                throw new IOException("payloadBase64 is not Base64", e);
             }
         }
         if (payload == null) {
@@ -209,7 +222,8 @@ final class SendJson {
             bytes.get(encoded);
             return message(encoded, given);
         } catch (CharacterCodingException e) {
-            throw new IOException("payload has half an emoji, which is no text: give it as payloadBase64", e);
+            throw new IOException(
+                    "payload has an unpaired surrogate, so it is not valid text: send it as payloadBase64", e);
         }
     }
 
@@ -233,7 +247,7 @@ final class SendJson {
     private static String needed(String name, byte[] json) throws IOException {
         String text = text(name, json);
         if (text == null) {
-            throw new IOException(name + " is not a text");
+            throw new IOException(name + " is not a string");
         }
         return text;
     }
@@ -244,7 +258,7 @@ final class SendJson {
         }
         if (json[0] != '"') {
             throw new IOException(Uri.shortened(name) + " is " + Uri.shortened(new String(json, StandardCharsets.UTF_8))
-                    + ", not a text");
+                    + ", not a string");
         }
         return MessageJson.text(json);
     }

@@ -13,9 +13,9 @@ final class TimeParameters {
     private TimeParameters() {}
 
     /**
-     * {@code ?timeout=}: how long the cluster may take; 10 s unless given. Sets the deadline of the answer, too.
+     * Parses {@code ?timeout=}, the time allowed for the cluster (default 10 s), and sets the response timeout from it.
      *
-     * @param others the other parameters of this request; any more are refused
+     * @param others the other parameters of this route; any further ones are rejected
      */
     static Duration timeout(Call call, String... others) {
         if (!call.uri().query().isEmpty()) {
@@ -28,7 +28,7 @@ final class TimeParameters {
         return timeout;
     }
 
-    /** {@code ?wait=}: how long to wait for a message, on top of the timeout; not at all unless given. */
+    /** Parses {@code ?wait=}, the time to wait for a message in addition to the timeout (default 0). */
     static Duration waiting(Call call) {
         return call.uri().duration("wait", Duration.ZERO, TimeLimits.LONGEST_WAIT, Duration.ZERO);
     }

@@ -10,11 +10,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Refuses requests that need features which this version does not have. */
+/** Rejects requests that need features this version does not support. */
 final class Unsupported {
     private Unsupported() {}
 
-    /** A client that sends a key relies on it when it retries, so a request that would ignore the key is refused. */
+    /**
+     * A client that sends an idempotency key relies on it when retrying, so a route that would ignore the key rejects
+     * the request.
+     */
     static void refuseIdempotencyKey(Call call) {
         if (call.header("Idempotency-Key") != null) {
             throw Problem.MALFORMED.refuse(
@@ -23,7 +26,7 @@ final class Unsupported {
         }
     }
 
-    /** Conditions are refused, because ignoring one could overwrite a change of another client. */
+    /** Rejects conditional requests, because ignoring the condition could overwrite another client's change. */
     static void refuseConditions(Call call) {
         for (String condition : List.of("If-Match", "If-None-Match", "If-Unmodified-Since")) {
             if (call.header(condition) != null) {
@@ -32,7 +35,7 @@ final class Unsupported {
         }
     }
 
-    /** Whoever says in a body what belongs into parameters learns it before anything is done. */
+    /** Rejects a body before anything is done, so that a client that put its parameters there finds out. */
     static void refuseBody(Call call) {
         if (!Json.saysNothing(call.body())) {
             throw Problem.MALFORMED.refuse(

@@ -19,8 +19,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The web UI, which browsers get from {@code GET /}: files out of the jar, that anybody may read, because they
- * have no figures. Those come from {@code GET /overview}, for which the page sends a token.
+ * Serves the web UI, which browsers get from {@code GET /}. Its static files come from the jar and are public, because
+ * they contain no data. The data comes from {@code GET /overview}, for which the web UI sends a token.
  */
 record WebUiRoutes(Overview overview) {
 
@@ -31,8 +31,8 @@ record WebUiRoutes(Overview overview) {
             "svg", "image/svg+xml");
 
     /**
-     * Scripts and styles of this origin only, requests to it alone, and no frame around it. Trusted types: a script that
-     * would make HTML of a text fails.
+     * Allows scripts, styles and requests of this origin only, and forbids framing. Trusted Types make any script fail
+     * that would turn a string into HTML.
      */
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
             + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
@@ -62,7 +62,7 @@ record WebUiRoutes(Overview overview) {
 
     private static Response read(String name) {
         String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
-        // No other file is in this folder, and a name from a path has no slash.
+        // The directory holds no other files, and a path segment cannot contain a slash.
         if (type == null || !name.matches("[a-z]+\\.[a-z]+")) {
             throw unknown(name);
         }
@@ -80,10 +80,10 @@ record WebUiRoutes(Overview overview) {
     }
 
     private static Problem.Refusal unknown(String name) {
-        return Problem.NOT_FOUND.refuse("the page has no file " + Uri.shortened(name));
+        return Problem.NOT_FOUND.refuse("the web UI has no file " + Uri.shortened(name));
     }
 
-    /** The answer, compressed if the client can read that. A thousand queues take 20 KB instead of 250. */
+    /** Compresses the response if the client accepts gzip. A thousand queues take 20 KB instead of 250 KB. */
     private static Response packed(Call call, Response answer) {
         String readable = call.header("Accept-Encoding");
         String type = answer.contentType();
