@@ -16,7 +16,7 @@ public final class ConsensusProofs {
     }
 
     private static Proof proof(Story story) {
-        return Proof.of("story: " + story.tells(), () -> {
+        return Proof.of("scenario: " + story.tells(), () -> {
             String wrong = story.play(new RaftRules());
             if (wrong != null) {
                 throw new AssertionError(wrong);

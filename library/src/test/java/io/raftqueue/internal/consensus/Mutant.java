@@ -234,7 +234,7 @@ public enum Mutant {
     String tell(int most, long firstSeed) {
         String schedule = caughtBySchedule(firstSeed, most);
         return String.format(
-                "%-42s %-9s campaign: %s%n%-52s story: %s",
+                "%-42s %-9s campaign: %s%n%-52s scenario: %s",
                 this, row, schedule == null ? "not within " + most : schedule, "", caughtByStory());
     }
 }

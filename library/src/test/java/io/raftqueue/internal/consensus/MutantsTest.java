@@ -20,7 +20,7 @@ class MutantsTest {
     void isCaught(Mutant mutant) {
         String schedule = mutant.caughtBySchedule(1, SCHEDULES);
         String story = mutant.caughtByStory();
-        System.out.printf("%s (%s)%n  campaign: %s%n  story: %s%n", mutant, mutant.row, schedule, story);
+        System.out.printf("%s (%s)%n  campaign: %s%n  scenario: %s%n", mutant, mutant.row, schedule, story);
         assertThat(story != null || schedule != null).isTrue();
     }
 }
