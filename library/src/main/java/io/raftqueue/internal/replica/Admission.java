@@ -9,7 +9,7 @@ import io.raftqueue.internal.replica.call.HeapRoom;
 import io.raftqueue.internal.replica.status.Facts;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether this node accepts a call. Any thread may ask; nothing waits for the raft thread. */
+/** Admission control for this node's calls. Thread-safe, and never waits for the Raft thread. */
 final class Admission {
     private final ReplicaCore core;
 
@@ -18,11 +18,11 @@ final class Admission {
     }
 
     /**
-     * Why this member refuses the command now; null when it accepts it.
+     * Returns the exception with which this member rejects the command, or null if it accepts it.
      *
-     * @param command null for a read, which only a removed member refuses
+     * @param command null for a read, which only a removed member rejects
      * @param growth see {@link HeapRoom#growth}
-     * @param f what is known of this node
+     * @param f the node's last published state
      */
     @Nullable
     RaftQueueException refusal(@Nullable Command command, long growth, Facts f) {
@@ -39,9 +39,9 @@ final class Admission {
         }
         if (f.storageFull() && command.needsDiskSpace()) {
             return new StorageFullException("not stored: "
-                    + f.sendsRefused(core.world.self().name()) + "; takes go on; free some space there and retry");
+                    + f.sendsRefused(core.world.self().name()) + "; takes still work; free some space there and retry");
         }
-        if (f.full()) { // its log accepts nothing, and its state does not change
+        if (f.full()) { // the log cannot append, so the state cannot change
             return core.disk.refusal();
         }
         return null;

@@ -20,11 +20,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies committed entries to the state, in order and once, and answers this member's callers. Owned by the raft
- * thread.
+ * Applies committed entries to the state, in order and exactly once, and completes this member's calls. Owned by the
+ * Raft thread.
  */
 final class Applier {
-    /** How many entries to apply before other work gets its turn, so that a long backlog delays no heartbeat. */
+    /** Limits the entries applied in one batch, so that a long backlog does not delay heartbeats. */
     private static final int AT_ONCE = 4_096;
 
     private static final int BYTES_AT_ONCE = 8 << 20;
@@ -44,7 +44,7 @@ final class Applier {
         return state;
     }
 
-    /** Whether committed entries wait and may be applied. */
+    /** Whether there are committed entries that can be applied now. */
     boolean behind() {
         return !core.snapshots.encoding() && state.appliedIndex() < core.consensus.commitIndex();
     }
@@ -60,7 +60,7 @@ final class Applier {
         core.restored.applied(snapshot.term());
     }
 
-    /** Applies the next committed entries; {@link #behind()} tells whether more wait. */
+    /** Applies the next committed entries. {@link #hasBacklog()} reports whether more remain. */
     void apply() {
         if (!behind()) {
             return;
@@ -113,7 +113,7 @@ final class Applier {
         }
     }
 
-    /** A client that missed the answer of another member may ask this one for the messages that it took. */
+    /** Retains taken messages, because a client that missed another member's response may fetch them from this one. */
     private void keepForClients(CommandBatch batch, List<Result> results) {
         for (int i = 0; i < results.size(); i++) {
             if (batch.commands().get(i) instanceof ClientCommand && results.get(i) instanceof Result.Taken taken) {
@@ -122,7 +122,7 @@ final class Applier {
         }
     }
 
-    /** Applies an entry of the consensus. Returns its configuration, if it has one. */
+    /** Applies an internal Raft entry. Returns its configuration, if it has one. */
     static @Nullable Configuration applyInternal(Entry entry, QueueState state) {
         long ahead = InternalEntryCodec.calendarAhead(entry.payload());
         if (ahead >= 0) {
@@ -140,12 +140,12 @@ final class Applier {
         return configuration;
     }
 
-    /** Whether the leader appended it just now, by the cluster's time, and this node is not catching up. */
+    /** Whether the leader appended the entry recently by cluster time, meaning that this node is not catching up. */
     private boolean isNew(Entry entry) {
         return entry.term() == core.consensus.term() && core.consensus.clusterTime() - entry.time() < NEW_MILLIS;
     }
 
-    /** The checksum is right, so the bytes are not damaged: another release wrote them. The node stops. */
+    /** The checksum matched, so the bytes are not corrupt but were written by another release. This is fatal. */
     private static IllegalStateException ofAnotherRelease(String what, MalformedBytesException cause) {
         return new IllegalStateException(
                 "this release cannot read " + what + ", which another one wrote: start that release, or a newer one ("
@@ -154,7 +154,7 @@ final class Applier {
     }
 
     /**
-     * This member's removal ends its session: batches in flight were not applied before it, and will not be after it.
+     * Handles the end of the session by this member's removal: in-flight batches were not applied and never will be.
      */
     private void sessionMayHaveEnded() {
         long inForce = state.sessionEpoch(self);
@@ -162,7 +162,7 @@ final class Applier {
             if (core.membership.cluster().removed()) {
                 core.session.removed(inForce, core::removal);
             } else {
-                core.session.fenced(inForce, core.now()); // it has joined again since
+                core.session.fenced(inForce, core.now()); // the member has rejoined since
             }
         }
     }
@@ -178,7 +178,7 @@ final class Applier {
         } else if (outcome instanceof Outcome.Fenced f && f.epoch() >= 0) {
             core.session.fenced(f.epoch(), core.now());
         }
-        // Otherwise this node is no member: if it joins again, the session sends its batches again.
+        // Otherwise this node is not a member. If it rejoins, the session resends its batches.
     }
 
     private boolean holdsForReader(MessageRange taken) {
@@ -187,7 +187,7 @@ final class Applier {
     }
 
     /**
-     * A snapshot replaced log and state. It has the answers to this member's batches, except those too old to be kept.
+     * Called after a snapshot has replaced the log and the state. It holds the results of this member's recent batches.
      */
     void installed(StoredSnapshot snapshot) {
         load(snapshot);

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Writes the newest snapshot with its messages, on the thread of the caller. While others are served, it rests after each
- * piece for longer than it took to read it, so that they keep their disk.
+ * Writes the latest snapshot and its messages on the calling thread. While the node is serving traffic, it pauses after
+ * each chunk for longer than the read took, to leave disk bandwidth for that traffic.
  */
 final class BackupWriting {
     private static final int REST = 2;
@@ -21,7 +21,9 @@ final class BackupWriting {
     private final ReplicaCore core;
     private final Supplier<RaftQueueException> ended;
 
-    /** @param ended the exception when the node closes meanwhile */
+    /**
+     * @param closedException supplies the exception to throw if the node closes during the backup
+     */
     BackupWriting(ReplicaCore core, Supplier<RaftQueueException> ended) {
         this.core = core;
         this.ended = ended;

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-/** What the raft thread runs around the tasks of each batch. */
+/** The steps that the Raft thread runs around the tasks of each batch. */
 public interface BatchProcessor {
     void start();
 

@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.log.MessageIndex;
 import io.raftqueue.internal.queue.Changes;
 
-/** Tells the log where the bodies of messages are, and which nobody needs any more. */
+/** Reports to the log where message bodies are stored and which are no longer needed. */
 class BodyPlaces implements Changes {
     private final MessageIndex index;
 

@@ -1,11 +1,11 @@
 package io.raftqueue.internal.replica;
 
 /**
- * Both clocks of this machine at one instant, as {@link StallDetector} read them.
+ * Both clocks of this machine at one instant, as read by {@link StallDetector}.
  *
  * @param nanos the monotonic clock
  * @param wallMillis the wall clock
- * @param stall what the gap since the previous sample amounts to
+ * @param stall the classification of the gap since the previous sample
  */
 public record ClockSample(long nanos, long wallMillis, Stall stall) {
     public enum Stall {

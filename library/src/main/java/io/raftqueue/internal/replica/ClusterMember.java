@@ -12,22 +12,25 @@ import org.jspecify.annotations.Nullable;
 /** What only a member of the cluster can do: status, membership changes, snapshots and backups. See {@link QueueBackend} for futures and deadlines. */
 public interface ClusterMember {
 
-    /** From local knowledge; never blocks. */
+    /** Returns the status from local knowledge. Never blocks. */
     NodeStatus status();
 
-    /** The certificates of this node, or null when it runs without. */
+    /** Returns this node's certificates, or null if it runs without TLS. */
     default @Nullable NodeTls tls() {
         return null;
     }
 
-    /** See {@link io.raftqueue.RaftNode#unwrap}. Null when this replica has none. {@code callbacks} runs the program's code. */
+    /**
+     * See {@link io.raftqueue.RaftNode#unwrap}. Returns null for an unsupported type. Application code runs on
+     * {@code callbacks}.
+     */
     default <T> @Nullable T unwrap(Class<T> type, Executor callbacks) {
         return null;
     }
 
     /**
-     * Asks the member at this Raft address to add this node, once. {@link #status} says whether it did, and why not.
-     * Nothing happens while this node has a vote, or hears a leader.
+     * Sends one join request to the member at this Raft address. {@link #status} reports the outcome. Does nothing
+     * while this node is a voter or is in contact with a leader.
      */
     void askToJoin(String raftAddress);
 
@@ -37,7 +40,10 @@ public interface ClusterMember {
     /** See {@link io.raftqueue.RaftNode#remove}. */
     CompletableFuture<Void> remove(String id, boolean force, long deadlineNanos);
 
-    /** Hands leadership over to this member, once, if this node leads and the member can. {@link #status} says whether it did. */
+    /**
+     * Makes one attempt to transfer leadership to the given member, if this node is the leader and the member is
+     * eligible. {@link #status} reports the outcome.
+     */
     default void handOver(String id) {
         throw new UnsupportedOperationException("handOver");
     }
@@ -46,8 +52,8 @@ public interface ClusterMember {
     CompletableFuture<Void> snapshot();
 
     /**
-     * Writes the newest snapshot with its messages as a backup: see {@link io.raftqueue.RaftNode#backup}. Blocks, and uses the
-     * caller's thread only.
+     * Writes the latest snapshot and its messages as a backup: see {@link io.raftqueue.RaftNode#backup}. Blocks, and
+     * uses only the calling thread.
      */
     default void backup(OutputStream to) throws IOException, InterruptedException {
         throw new UnsupportedOperationException("backup");

@@ -14,46 +14,48 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock of delays, times to live and the windows of keys. While there is a leader, it runs with the cluster's time.
- * While there is none, or no member runs at all, each member measures by its own wall clock how much time passes. It tells
- * that whoever wants to lead, and the next leader writes into its first entry what a majority has measured at least: so one
- * wrong clock ends nothing early. Leases go by the cluster's time alone, which stands still meanwhile.
+ * The clock for delays, TTLs and deduplication windows. While there is a leader, it advances with cluster time. While
+ * there is none, or all members are down, each member measures the elapsed time with its own wall clock and reports it
+ * to candidates. The next leader writes the time that a majority has reached into its first entry, so a single wrong
+ * clock cannot expire anything early. Leases use only cluster time, which is paused without a leader.
  *
- * <p>The member notes both clocks in its directory. So time also passes if all members run for moments only.
+ * <p>Each member persists both clocks in its data directory, so time also advances if members run only briefly.
  *
- * <p>Owned by the raft thread.
+ * <p>Owned by the Raft thread.
  */
 final class ClusterWallClock {
-    /** How often the time is noted while a lease or a delay runs. */
+    /** How often the time is persisted while a lease or a delay is pending. */
     private static final long NOTE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** What members heard of their leader less long ago is the time. */
+    /** The leader's time is trusted if its last message is newer than this. */
     private static final long LIVE_MILLIS = 500;
 
-    /** The wall clock was set by more than this, or the calendar went slower or faster: then the note is renewed. */
+    /**
+     * The record is rewritten if the offset to the wall clock changes by more than this, by a clock step or by drift.
+     */
     private static final long SET_MILLIS = 500;
 
     private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** What another member's clock showed at a time of this machine's monotonic clock. */
+    /** Another member's clock reading, and when it was received by this machine's monotonic clock. */
     private record Told(long millis, long at) {
         long millis(long now) {
             return millis + TimeUnit.NANOSECONDS.toMillis(now - at);
         }
     }
 
-    /** What this start noted last. */
+    /** The record that this process last wrote, and when. */
     private record Noted(ClockNote note, long at) {}
 
     private final ReplicaCore core;
     private final Map<UUID, Told> others = new HashMap<>();
-    /** Written by the raft thread alone. */
+    /** Written only by the Raft thread. */
     private volatile @Nullable ClockNote latest;
 
     private @Nullable Noted noted;
     private volatile boolean noting;
 
-    /** The note that a power cut would leave, at worst. */
+    /** The last record known to survive a power failure. */
     private @Nullable ClockNote kept;
 
     private long seenAhead;
@@ -62,7 +64,7 @@ final class ClusterWallClock {
         this.core = core;
     }
 
-    /** Reads what this member noted before its last end. Call it when the consensus has started. */
+    /** Loads the record persisted by the previous run. Call it after the consensus module has started. */
     void start() {
         latest = core.log.clock();
         kept = latest;
@@ -71,18 +73,18 @@ final class ClusterWallClock {
         }
     }
 
-    /** What this member knows of the clocks; null if nothing yet. From any thread. */
+    /** Returns the latest clock record, or null if there is none yet. Thread-safe. */
     @Nullable
     ClockNote latest() {
         return latest;
     }
 
-    /** In milliseconds, as far as this member knows. */
+    /** Returns the cluster wall clock in milliseconds, as known to this member. */
     long millis() {
         return core.consensus.clusterTime() + core.state().calendarAhead();
     }
 
-    /** A member wants to lead: tells it what time it is here. */
+    /** Sends this member's time to a candidate. */
     void tell(UUID candidate) {
         if (latest != null && shared()) {
             core.membership.send(candidate, new PeerMessage.Calendar(measured(latest)));
@@ -101,12 +103,12 @@ final class ClusterWallClock {
         return wallMillis() - note.wallAhead();
     }
 
-    /** Whether every member can read the calendar, now and in future. */
+    /** Whether all current and future members support the cluster wall clock. */
     boolean shared() {
         return core.membership.formatLevel() >= CommandCodec.THIRD_LEVEL || (latest != null && latest.shared());
     }
 
-    /** The time that a majority of these members has measured at least; -1 if that is not known. */
+    /** Returns the latest time that a majority of these members has reached, or -1 if it is unknown. */
     long agreed(Configuration members, long now) {
         others.values().removeIf(told -> now - told.at() > FORGET_NANOS);
         if (!shared()) {
@@ -133,7 +135,7 @@ final class ClusterWallClock {
             return;
         }
         long time = core.consensus.clusterTime();
-        // The clock of the leader went on since its last message.
+        // The leader's clock has advanced since its last message.
         long calendar = time + core.state().calendarAhead() + silent;
         long wallAhead = believed(wallMillis() - calendar);
         ClockNote note = new ClockNote(core.consensus.term(), time, wallAhead, shared());
@@ -145,9 +147,9 @@ final class ClusterWallClock {
     }
 
     /**
-     * To a follower, a heartbeat that was delayed by a stall looks as if its wall clock had been set. So the older value
-     * stands until two ticks without a recent stall agree. A leader takes its time from no message, so any two ticks do:
-     * otherwise a slow disk would hide from it that its clock was set.
+     * Filters out spurious offset changes. To a follower, a heartbeat delayed by a stall looks like a step of its wall
+     * clock, so the old offset is kept until two ticks without a recent stall agree. A leader does not take its time
+     * from messages, so any two ticks suffice; otherwise a slow disk would hide a real clock step from it.
      */
     private long believed(long wallAhead) {
         boolean fresh = !core.stalls.recentlyStalled() || core.consensus.role() == RaftRole.LEADER;
@@ -156,7 +158,7 @@ final class ClusterWallClock {
         return steady || latest == null ? wallAhead : latest.wallAhead();
     }
 
-    /** Whether this member has applied the entry with which its leader told the calendar. */
+    /** Whether this member has applied the entry in which its leader set the cluster wall clock. */
     private boolean isKnown() {
         return core.consensus.role() == RaftRole.LEADER
                 ? core.ready()
@@ -190,10 +192,12 @@ final class ClusterWallClock {
         });
     }
 
-    /** Notes the last time for good. The raft thread has ended. */
+    /** Persists the latest time durably. Call it after the Raft thread has stopped. */
     void close() {
-        if (latest == null) { // a first run may end before its next tick, and no time would pass after it
-            noting = true; // below, not in the background
+        if (latest
+                == null) { // a first run may stop before its next tick, and without a record its downtime would not
+                           // count
+            noting = true; // suppresses the background write; the record is written below
             tick(core.now());
         }
         if (latest != null) {

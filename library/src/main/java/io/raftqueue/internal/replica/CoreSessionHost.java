@@ -22,8 +22,8 @@ class CoreSessionHost implements SessionHost {
 
     @Override
     public boolean canForward() {
-        // The state applies nothing of a node that is no member. With a full disk this node would never see the
-        // answer, and a message that was taken would be lost.
+        // The state ignores commands from non-members. With a full disk this node would never see the result, and a
+        // taken message would be lost.
         return core.consensus.leader() != null && core.consensus.member(self) != null && !core.consensus.full();
     }
 

@@ -28,7 +28,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads from the core what the {@link PublishedStatus} shows. */
+/** Reads the data for {@link PublishedStatus} from the core. */
 final class CoreStatusSource implements StatusSource {
     private final ReplicaCore core;
     private long committed;
@@ -70,7 +70,7 @@ final class CoreStatusSource implements StatusSource {
                 core.transfers.sentBytes());
     }
 
-    /** How long a leader has had entries to commit and committed none. */
+    /** Returns how long this leader has had uncommitted entries without committing any. */
     private long stuckMillis(long now) {
         long index = core.consensus.commitIndex();
         boolean idle = core.consensus.role() != RaftRole.LEADER || index >= core.log.lastIndex();

@@ -7,10 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Measures the free disk space twice a second, off the raft thread. Any thread may read it. */
+/** Measures the free disk space twice a second, off the Raft thread. Any thread may read the result. */
 final class DiskWatch {
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** At the limit, each take or send may change whether the disk is nearly full: that is not told each time. */
+    /** Debounces reports: at the watermark, every take or send may flip the state. */
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final SegmentedLog log;
@@ -44,8 +44,8 @@ final class DiskWatch {
     }
 
     /**
-     * What to tell operators now, or null: once that the disk is nearly full, and once that room lasts. On the raft
-     * thread.
+     * Returns a message for operators, or null: once when the disk becomes nearly full, and once when it has recovered.
+     * Called on the Raft thread.
      */
     @Nullable
     String news(long now) {
@@ -58,19 +58,20 @@ final class DiskWatch {
         toldFull = !toldFull;
         return toldFull
                 ? "disk nearly full: " + mebibytes(disk.usableBytes()) + " free, " + mebibytes(disk.watermarkBytes())
-                        + " must stay free: make room; sends are refused while the leader or a majority has too little"
-                : "the disk has room again: " + mebibytes(disk.usableBytes()) + " free";
+                        + " must stay free: free some space; sends are refused while the leader or a "
+                        + "majority has too little"
+                : "the disk has enough space again: " + mebibytes(disk.usableBytes()) + " free";
     }
 
     private static String mebibytes(long bytes) {
         return (bytes >> 20) + " MiB";
     }
 
-    /** For callers of a node whose log takes nothing more. */
+    /** Returns the exception for callers of a node whose log cannot append. */
     StorageFullException refusal() {
         return new StorageFullException(
                 "not applied: the disk of this node is full (" + mebibytes(figures.usableBytes())
-                        + " free), it takes part in nothing until there is room; ask another node");
+                        + " free), so it is inactive until space is freed; try another node");
     }
 
     DiskFigures figures() {

@@ -15,29 +15,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends leases and delays in time. They end with the first log entry after their time; if nobody writes one, the leader
- * does. The leader also appends a few old messages again when they keep the log from deleting many settled ones,
- * because the log frees space only in order.
+ * Expires leases and delays on time. They expire with the first log entry after their deadline; if there is no such
+ * entry, the leader appends one. The leader also rewrites a few old messages when they prevent the log from deleting
+ * many settled ones, because the log frees space only in order.
  *
- * <p>Owned by the raft thread.
+ * <p>Owned by the Raft thread.
  */
 final class DueDeliveries {
-    /** Leases and delays that end within this time share one entry. */
+    /** Leases and delays that expire within this interval share one entry. */
     private static final long PASS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** Reads wait no longer for what fell due without a leader: that may be much, or the disk full. */
+    /**
+     * The longest that reads wait for expirations that fell due without a leader: there may be many, or the disk may be
+     * full.
+     */
     private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long REWRITE_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /**
-     * How many bytes of settled messages of all queues may stay on the disk because of older ones; one segment, if that is
-     * less.
-     */
+    /** How many bytes of settled messages, over all queues, older messages may pin on disk. At most one segment. */
     private static final long DEAD_BYTES = 16 << 20;
 
-    /** As many when the disk is nearly full. */
+    /** The same limit when the disk is nearly full. */
     private static final long DEAD_BYTES_WHEN_FULL = 1 << 20;
 
     private static final int MOST_REWRITTEN = 1_000;
@@ -55,13 +55,13 @@ final class DueDeliveries {
         this.core = core;
     }
 
-    /** A leader's first entry was applied, with the time that passed without one. */
+    /** Called when a leader's first entry has advanced the clock by the time that passed without a leader. */
     void calendarMoved(long now) {
         movedTo = core.state().time();
         movedAt = now;
     }
 
-    /** Whether something that fell due by then has not ended yet. A read would show it as it was before. */
+    /** Whether expirations that were due at that point are still pending, so that a read would be stale. */
     boolean areBehind(long now) {
         return movedTo >= 0 && now - movedAt < CATCH_UP_NANOS && core.state().due(movedTo) != null;
     }
@@ -70,7 +70,7 @@ final class DueDeliveries {
         if (!core.ready()) {
             return;
         }
-        // One entry ends a limited number of them; the next entry follows at once.
+        // One entry expires a limited number of messages; the next entry follows immediately.
         boolean more = core.state().due(core.state().time()) != null;
         if (passing.isDone() && (more || now - passedAt >= PASS_NANOS)) {
             passedAt = now;
@@ -91,7 +91,7 @@ final class DueDeliveries {
                 core.world.background().execute(() -> {
                     try {
                         rewrite(old, done);
-                    } catch (RuntimeException | Error e) { // such as a lack of memory: a later tick tries again
+                    } catch (RuntimeException | Error e) { // for example, out of memory: a later tick retries
                         done.completeExceptionally(e);
                         throw e;
                     }
@@ -123,7 +123,7 @@ final class DueDeliveries {
         });
     }
 
-    /** Submits the command like a caller's. If it fails, a later tick tries again. */
+    /** Submits the command like any other. If it fails, a later tick retries. */
     private void submit(Command command, CompletableFuture<Result> done, long now) {
         Submission call = new Submission(command, done, late -> {}, now + DEADLINE_NANOS, now);
         if (core.calls.enter(call)) {

@@ -13,14 +13,14 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Everything that a {@link ReplicaCore} uses from outside: its directory, the network, executors and randomness. A
+ * The external dependencies of a {@link ReplicaCore}: its directory, the network, executors and randomness. A
  * simulation provides its own.
  *
  * @param completions completes callers' futures, in order
- * @param background runs disk work off the raft thread; one task at a time, in order
- * @param forces calls fsync on the log, and never waits for other disk work
+ * @param background runs disk work off the Raft thread, one task at a time, in order
+ * @param fsyncs calls fsync on the log, and never waits for other disk work
  * @param encodings encodes the state, and never waits for the disk
- * @param raftThread runs a task on the raft thread, later
+ * @param raftThread schedules a task on the Raft thread
  * @param nanoTime this machine's monotonic clock
  * @param wallMillis this machine's wall clock, in milliseconds
  * @param heap shared by all nodes of this JVM

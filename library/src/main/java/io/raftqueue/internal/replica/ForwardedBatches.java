@@ -14,11 +14,11 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Appends forwarded batches on the leader: each member's in order, and each once in a term. It refuses a batch that is
- * out of order and names the expected serial, from which the member sends again.
+ * Appends forwarded batches on the leader: in order for each member, and once per term. An out-of-order batch is
+ * rejected with the expected serial, from which the member resends.
  *
- * <p>Batches wait until this term's no-op is applied: only then does the state know every serial of earlier terms.
- * Owned by the raft thread.
+ * <p>Batches are queued until this term's no-op is applied, because only then does the state know every serial of
+ * earlier terms. Owned by the Raft thread.
  */
 final class ForwardedBatches {
     private static final int MAX_EARLY = 1_024;
@@ -28,9 +28,9 @@ final class ForwardedBatches {
     private record Proposed(long epoch, long serial) {}
 
     private final ReplicaCore core;
-    /** The most bytes of batches that wait, and of entries that are not committed. */
+    /** The size limit for queued batches, and for uncommitted entries. */
     private final long mostBytes;
-    /** Batches that wait, the oldest first. Members send them again meanwhile. */
+    /** The queued batches, oldest first. Members may resend them meanwhile. */
     private final Map<Numbered, Forward> early = new LinkedHashMap<>();
 
     private final Map<UUID, Proposed> proposed = new HashMap<>();
@@ -44,10 +44,10 @@ final class ForwardedBatches {
     }
 
     /**
-     * Checks that a forwarded batch can be read: otherwise it would stop every member, at each start again. Any thread
-     * may call this, before {@link #forwarded}.
+     * Checks that a forwarded batch can be decoded; otherwise it would stop every member, again on every restart.
+     * Thread-safe. Call it before {@link #onForward}.
      *
-     * @throws IllegalArgumentException when it cannot be read, or has another sender, epoch or serial
+     * @throws IllegalArgumentException if it cannot be decoded, or its sender, epoch or serial does not match
      */
     static void check(UUID sender, Forward forward) {
         CommandBatch batch;
@@ -74,8 +74,8 @@ final class ForwardedBatches {
     }
 
     /**
-     * Whether anything may be appended now: everything up to this term's no-op is applied, the disk has some room, and
-     * not too much is uncommitted.
+     * Whether batches may be appended now: this term's no-op is applied, the disk has space, and the uncommitted
+     * entries are within the limit.
      */
     private boolean accepts() {
         return core.ready()
@@ -84,7 +84,7 @@ final class ForwardedBatches {
                 && core.log.roomFor(0);
     }
 
-    /** Appends the waiting batches, as far as the leader accepts them now. */
+    /** Appends as many queued batches as the leader can accept now. */
     void pump() {
         while (!early.isEmpty() && accepts()) {
             Numbered next = early.keySet().iterator().next();
@@ -94,22 +94,20 @@ final class ForwardedBatches {
         }
     }
 
-    /**
-     * The size of the first waiting batch, else of the last one for which the disk had no room; 0 when there is none.
-     */
+    /** Returns the size of the first queued batch, else of the last one that did not fit on disk, else 0. */
     int lackingRoom() {
         return early.isEmpty() ? lacking : early.values().iterator().next().batch().length;
     }
 
     private void append(UUID member, Forward forward) {
         if (core.consensus.member(member) == null) {
-            return; // the state applies none of its batches; it sends them again if it joins again
+            return; // the state would ignore its batches; it resends them if it rejoins
         }
         long epoch = forward.epoch();
         Proposed last = proposed.get(member);
         if (last != null && last.epoch() > epoch) {
-            // Either a late batch of an earlier start, or the member's directory was restored from a backup and its
-            // epoch is too old. Then the member learns from its own log that it needs a newer one.
+            // Either a late batch from an earlier run, or the member's directory was restored from a backup and its
+            // epoch is stale. In that case the member learns from its own log that it needs a newer epoch.
             core.consensus.propose(forward.batch(), core.now());
             return;
         }
@@ -132,18 +130,18 @@ final class ForwardedBatches {
         lacking = room ? lacking : forward.batch().length;
         byte[] batch = room ? forward.batch() : NoRoom.withoutMessages(forward.batch());
         long index = core.consensus.propose(batch, core.now());
-        if (index > 0) { // else the leader takes no proposals now, and the member sends it again
+        if (index > 0) { // otherwise the leader is not accepting proposals, and the member will resend
             proposed.put(member, new Proposed(epoch, forward.serial()));
             newestOfOthers = member.equals(core.world.self().incarnation()) ? newestOfOthers : index;
         }
     }
 
-    /** The index of the newest batch of another member in this term; 0 if there is none. */
+    /** Returns the index of the latest batch from another member in this term, or 0. */
     long newestOfOthers() {
         return newestOfOthers;
     }
 
-    /** The state did not apply a batch of that member, so the state decides which serial is next. */
+    /** Called when the state did not apply a batch of that member, so that the state determines the next serial. */
     void forget(UUID member, long epoch) {
         Proposed last = proposed.get(member);
         if (last != null && last.epoch() == epoch) {
@@ -151,7 +149,7 @@ final class ForwardedBatches {
         }
     }
 
-    /** Leadership began or ended: forgets everything of the earlier term. */
+    /** Clears the per-term state when this member gains or loses leadership. */
     void termChanged() {
         proposed.clear();
         early.clear();

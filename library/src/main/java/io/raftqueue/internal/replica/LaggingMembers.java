@@ -10,11 +10,11 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Up to which entry all members surely have the log. The leader knows that. The others, one of which may lead next,
- * remember the commit index of the time when they last heard from each member. Owned by the raft thread.
+ * Tracks the log index that all members are known to have. The leader knows it from replication. Followers, which may
+ * become leader, remember the commit index at their last contact with each member. Owned by the Raft thread.
  */
 final class LaggingMembers {
-    /** The commit index at the last two checks that found the member up: it has at least the earlier one. */
+    /** The commit index at the last two checks that found the member up. The member has at least the earlier one. */
     private static final class Heard {
         long before;
         long last;
@@ -23,8 +23,8 @@ final class LaggingMembers {
     private final Map<UUID, Heard> heard = new HashMap<>();
 
     /**
-     * The last entry that every member surely has. The log keeps it, because the leader sends its term with the next
-     * entry.
+     * Returns the last index that every member is known to have. The log retains that entry, because the leader sends
+     * its term with the next one.
      */
     long lackFrom(ReplicaCore core, long now) {
         Configuration configuration = core.consensus.configuration();

@@ -3,9 +3,9 @@ package io.raftqueue.internal.replica;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Hands leadership to a voter with free disk space when the leader's disk is full, because a cluster stores nothing
- * while its leader cannot. If no voter has space, the leader stays, because reads need one too. Owned by the raft
- * thread.
+ * Transfers leadership to a voter with free disk space when the leader's disk is full, because a cluster cannot store
+ * anything while its leader cannot. If no voter has space, the leader stays, because reads need a leader too. Owned by
+ * the Raft thread.
  */
 final class LeaderDiskSpace {
     /** Time for the others to report their disk space, and for the log to free some. */

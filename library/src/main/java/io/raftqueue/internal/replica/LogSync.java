@@ -5,9 +5,9 @@ import io.raftqueue.internal.log.SegmentedLog;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Calls fsync on the log, one call at a time; each one covers all that was appended during the one before. The raft
- * thread makes the call itself, except on a leader that can commit without its own copy: there another thread does, so
- * that a disk that hangs does not stop the leader. Owned by the raft thread.
+ * Calls fsync on the log, one call at a time; each call covers everything appended during the previous one (group
+ * commit). The Raft thread makes the call itself, except on a leader that can commit without its own copy: there
+ * another thread does, so that a hung disk does not stall the leader. Owned by the Raft thread.
  */
 final class LogSync {
     private static final long NO_ROOM_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -16,7 +16,7 @@ final class LogSync {
     private final SegmentedLog log;
     private volatile boolean underWay;
     private volatile boolean awaited;
-    /** When the disk had no room for the log, which tries again after a pause; 0 if it had. */
+    /** When fsync last failed for lack of space, or 0. It is retried after a pause. */
     private volatile long noRoomAt;
 
     LogSync(ReplicaCore core) {
@@ -50,15 +50,15 @@ final class LogSync {
     }
 
     /**
-     * Sets whether anything waits for the running fsync. If not, its end does not wake the raft thread: the answers of
-     * the others do that anyway.
+     * Sets whether anything is waiting for the running fsync. If not, its completion does not wake the Raft thread,
+     * because the followers' responses will.
      *
-     * @param known the durable index when the caller decided that
+     * @param known the durable index on which the caller based its decision
      */
     void awaited(boolean now, long known) {
         awaited = now;
         boolean ended = log.durableIndex() > known || (!underWay && log.durableIndex() < log.lastIndex());
-        if (now && ended && !pauses()) { // before it could know that it is awaited
+        if (now && ended && !pauses()) { // the fsync completed before it could see the flag
             core.world.raftThread().accept(this::advanced);
         }
     }
@@ -67,7 +67,7 @@ final class LogSync {
         return noRoomAt != 0 && core.world.nanoTime().getAsLong() - noRoomAt < NO_ROOM_PAUSE_NANOS;
     }
 
-    /** If fsync fails, the log fails, and so the node: nothing follows. But a full disk is no failure. */
+    /** Calls fsync. Any failure except a full disk is fatal for the log, and so for the node. */
     private void force() {
         core.fsyncLatency.begin(core.world.nanoTime().getAsLong());
         try {

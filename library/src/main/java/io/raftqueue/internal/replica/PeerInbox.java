@@ -26,9 +26,11 @@ public interface PeerInbox {
     /** On the raft thread. */
     void receive(Envelope envelope);
 
-    /** The sender is a second process that uses the identity of a data directory. On the raft thread. */
+    /**
+     * Rejects a message from a second process that uses the same data directory identity. Called on the Raft thread.
+     */
     void refuseSecondProcess(Envelope envelope);
 
-    /** The last connection from that node has ended. On the raft thread. */
+    /** Called on the Raft thread when the last connection from that node has closed. */
     void peerLost(UUID peer);
 }

@@ -29,8 +29,8 @@ public interface QueueBackend extends AutoCloseable {
     String id();
 
     /**
-     * Applies the command once on every member, in the order in which this replica's callers submit. A command above
-     * {@link #formatLevel} waits for members whose level is not known, and fails with a
+     * Applies the command exactly once on every member, in the order of submission to this replica. A command above
+     * {@link #formatLevel} waits for members whose level is unknown, and fails with a
      * {@link io.raftqueue.NoLeaderException} if one cannot read it: see {@code VersionGate}.
      */
     default CompletableFuture<Result> submit(Command command, long deadlineNanos) {
@@ -38,18 +38,18 @@ public interface QueueBackend extends AutoCloseable {
     }
 
     /**
-     * As {@link #submit(Command, long)}. If the caller's future is done before the answer (cancelled by the caller, or
-     * failed with an {@link io.raftqueue.OutcomeUnknownException}), {@code late} is called once: with the result when
-     * it is known here, or with null when the command was not applied or its answer will never be known. So a message
-     * that was taken for a caller who has gone can be given to the next one.
+     * Like {@link #submit(Command, long)}. If the future completes before the result arrives (cancelled, or failed with
+     * an {@link io.raftqueue.OutcomeUnknownException}), {@code late} is called once: with the result when it becomes
+     * known here, or with null if the command was not applied or its result will never be known. This lets a message
+     * taken for a caller that gave up be delivered to the next one.
      */
     CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late);
 
     /**
-     * Submits each of these commands by itself, as {@link #submit(Command, long)} does, but at the same moment: so they travel
-     * together.
+     * Submits each command separately, like {@link #submit(Command, long)}, but at the same moment so that they are
+     * batched.
      *
-     * @return the answers, in the same order
+     * @return the results, in the same order
      */
     default List<CompletableFuture<Result>> submitTogether(List<Command> commands, long deadlineNanos) {
         return commands.stream().map(command -> submit(command, deadlineNanos)).toList();
@@ -66,16 +66,18 @@ public interface QueueBackend extends AutoCloseable {
     /** Completes when everything acknowledged anywhere before this call has been applied here (read index). */
     CompletableFuture<Void> readBarrier(long deadlineNanos);
 
-    /** As {@link #readBarrier(long)}, for callers that need the figures of this queue only. A client has no others then. */
+    /**
+     * Like {@link #readBarrier(long)}, for callers that need only this queue's stats. A client then fetches no others.
+     */
     default CompletableFuture<Void> readBarrier(String queue, long deadlineNanos) {
         return readBarrier(deadlineNanos);
     }
 
-    /** The figures of one queue as applied here, or null when there is no such queue. Never blocks. */
+    /** Returns the stats of one queue as applied here, or null if there is no such queue. Never blocks. */
     @Nullable
     QueueFigures figures(String queue);
 
-    /** The figures of all queues as applied here. Never blocks. */
+    /** Returns the stats of all queues as applied here. Never blocks. */
     List<QueueFigures> allFigures();
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, in order, as applied here. */
@@ -84,7 +86,7 @@ public interface QueueBackend extends AutoCloseable {
     /**
      * Messages of a queue, in order.
      *
-     * @param clusterTime the calendar, as this member knows it
+     * @param clusterTime the cluster wall clock, as known to this member
      * @param members the names of the members that leased messages
      */
     record Messages(long queueUid, List<StoredMessage> messages, long clusterTime, Map<UUID, String> members) {}
@@ -96,51 +98,55 @@ public interface QueueBackend extends AutoCloseable {
     long secret();
 
     /**
-     * The body of a message that is in a queue or was taken a short time ago: {@link Result.Taken} and
-     * {@link StoredMessage} have its numbers. May wait for the disk.
+     * Returns the body of a message that is in a queue or was recently taken. {@link Result.Taken} and
+     * {@link StoredMessage} provide the arguments. May block on the disk.
      *
      * @throws RuntimeException if it cannot be read, or is no longer stored
      */
     MessageBody body(long bodyQueue, long body);
 
-    /** As {@link #body}, or null if that might wait. Never blocks. */
+    /** Like {@link #body}, but returns null instead of blocking. */
     @Nullable
     MessageBody bodyAtHand(long bodyQueue, long body);
 
-    /** The caller has read the bodies of these messages, or does not want them: the log need not keep them. */
+    /** Allows the log to delete the bodies of these messages: the caller has read them or does not want them. */
     default void wereRead(Result.Taken taken) {}
 
-    /** Calls {@code listener} with the name of a queue whenever more of its messages may leave (as applied here). */
+    /**
+     * Calls {@code listener} with the name of a queue whenever more of its messages become available (as applied here).
+     */
     void onArrival(Consumer<String> listener);
 
     /**
-     * Callers wait for messages of this queue, and there are none as far as this replica knows: it must tell them when there are,
-     * see {@link #onArrival}. A member always does. Never blocks.
+     * Registers interest in an empty queue, so that the backend reports new messages through {@link #onArrival}. A
+     * member always reports them. Never blocks.
      *
-     * @param leases whether they want to lease them
+     * @param leases whether the waiting callers want to lease the messages
      */
     default void awaited(String queue, boolean leases) {}
 
-    /** The listener hears why callers will not get messages of a queue: a client may be refused them. Never called for a member. */
+    /**
+     * Registers a listener for rejected fetches from a queue, which only a client can get. Never called for a member.
+     */
     default void onRefusal(BiConsumer<String, Supplier<RuntimeException>> listener) {}
 
-    /** Why calls are unlikely to succeed now; empty if this backend is ready. Never blocks. */
+    /** Returns the reasons why calls are unlikely to succeed now; empty if this backend is ready. Never blocks. */
     List<String> notReady();
 
-    /** The state of this backend in one line, for exception messages. */
+    /** Describes the state of this backend in one line, for exception messages. */
     String situationNow();
 
     /** Whether a leader is known. Cheap, and never blocks. */
     boolean hasLeader();
 
-    /** Stops as in a crash: finishes nothing and tells no other member. For tests. */
+    /** Stops abruptly, without finishing calls or notifying other members. For tests. */
     default void crash() {
         close();
     }
 
     /**
-     * Finishes calls in flight, hands leadership over and releases the directory. Calls that take too long fail.
-     * Idempotent.
+     * Shuts down gracefully: finishes in-flight calls, transfers leadership and releases the directory. Calls that take
+     * too long fail. Idempotent.
      */
     @Override
     void close();

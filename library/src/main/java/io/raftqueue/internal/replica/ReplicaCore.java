@@ -39,14 +39,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One member: consensus, log, state, sessions and membership, without a clock, thread or socket of its own. One thread
- * at a time runs it, in batches: that thread calls {@link #sampleClocks}, passes in messages ({@link #receive}), commands
- * and {@link #tick}s, then calls {@link #endOfBatch} once, which appends, sends, calls fsync, commits, applies and answers.
+ * at a time runs it, in batches: that thread calls {@link #sampleClocks}, passes in messages ({@link #receive}),
+ * commands and {@link #tick}s, then calls {@link #endOfBatch} once, which appends, sends, calls fsync, commits, applies
+ * and responds.
  *
- * <p>An exception from here means that the node must stop: the caller marks it as failed before it sends or answers
- * anything more.
+ * <p>Any exception from this class is fatal: the caller must mark the node as failed before it sends or completes
+ * anything else.
  */
 final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchProcessor, PeerInbox {
-    /** Creates the consensus. Tests leave out one rule of Raft at a time, to prove that each is needed. */
+    /** Creates the consensus module. Tests disable one Raft rule at a time, to prove that each is needed. */
     interface Rulebook {
         Consensus consensus(
                 ConsensusOptions options,
@@ -131,7 +132,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         membership.send(envelope.to(), to, new PeerMessage.Consensus(envelope));
     }
 
-    /** Loads the newest snapshot and begins. */
+    /** Loads the latest snapshot and starts the replica. */
     @Override
     public void start() {
         now = stalls.sample().nanos();
@@ -155,7 +156,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         return new SnapshotPoint(snapshot.index(), snapshot.term(), snapshot.clusterTime(), configuration);
     }
 
-    /** The only place where time moves. So a stall is handled before anything can be proposed with the time after it. */
+    /** The only place where time advances, so a stall is handled before anything is proposed with the new time. */
     @Override
     public ClockSample sampleClocks() {
         ClockSample sample = stalls.sample();
@@ -215,7 +216,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
             reads.refuseBehind(log.lastIndex(), disk::refusal);
         }
         reads.tick();
-        reads.applied(state().appliedIndex()); // for those that were held back
+        reads.applied(state().appliedIndex()); // completes reads that were held back
         endCallsOfRemoved();
         wallClock.tick(now);
         deliveries.tick(now);
@@ -233,7 +234,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         }
     }
 
-    /** The exception for callers of this member after its removal. */
+    /** Returns the exception for calls to this member after its removal. */
     NoLeaderException removal() {
         return Membership.removal(
                 world.self().name(), Objects.requireNonNull(consensus.configuration()), consensus.leader());
@@ -253,7 +254,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         consensus.flush(now, forwarded.newestOfOthers());
         sync.awaited(!othersSuffice || consensus.awaitsOwnCopy(), durable);
         applier.apply();
-        if (session.busyNanos(now) == 0) { // else the next entry tells it, which saves a third of all messages
+        if (session.busyNanos(now)
+                == 0) { // otherwise the next entry carries the commit index, which saves a third of all messages
             consensus.sendCommit(now);
         }
         log.committed(state().appliedIndex());
@@ -261,13 +263,13 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         world.events().batchEnded(now);
     }
 
-    /** Whether this member leads, and the others can commit without its copy. */
+    /** Whether this member is the leader, and the others can commit without its copy. */
     private boolean leadsOthers() {
         Configuration members = consensus.configuration();
         return consensus.role() == RaftRole.LEADER && members != null && members.sparesOne();
     }
 
-    /** Handles events that the consensus reported from within its calls, when nothing could call it. */
+    /** Handles events that were deferred because the consensus module is not reentrant. */
     private void actOnConsensus() {
         if (leaderChanged) {
             leaderChanged = false;
@@ -281,10 +283,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         }
     }
 
-    /**
-     * Sends no snapshot to a member that is away: the disk keeps what a transfer may still read, and would keep it all
-     * that time.
-     */
+    /** Starts a snapshot transfer, unless the member is down: a transfer pins the files that it may still read. */
     private void beginTransfer(Member lagging) {
         if (membership.health().present(lagging.incarnation(), now)) {
             transfers.begin(lagging, now);
@@ -297,7 +296,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     public void received(UUID from, PeerMessage message) {
         if (message instanceof PeerMessage.Consensus c) {
             if (c.envelope().message() instanceof PreVoteRequest || c.envelope().message() instanceof VoteRequest) {
-                wallClock.tell(from); // before the vote, so that who wins it has this
+                wallClock.tell(from); // before the vote, so that the winner has received it
                 restored.tell(from);
             }
             consensus.receive(c.envelope(), now);
@@ -341,7 +340,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         return stored.all().isEmpty();
     }
 
-    /** Whether committed entries wait to be applied: call {@link #endOfBatch} again. */
+    /** Whether committed entries remain to be applied: if so, call {@link #endOfBatch} again. */
     boolean behind() {
         return applier.behind();
     }
@@ -349,7 +348,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     /** How long to wait for new work before the next call of {@link #endOfBatch}. */
     @Override
     public long idleNanos() {
-        if (behind() || consensus.awaitsFlush()) { // applying proposes the batches that waited for it
+        if (behind() || consensus.awaitsFlush()) { // applying proposes the batches that were waiting for it
             return 0;
         }
         long busy = session.busyNanos(now);
@@ -413,7 +412,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         membership.refusals().oldCopy(follower, acknowledged);
     }
 
-    /** The applied state; another object after each loaded snapshot. */
+    /** Returns the applied state. Loading a snapshot replaces the instance. */
     QueueState state() {
         return applier.state();
     }

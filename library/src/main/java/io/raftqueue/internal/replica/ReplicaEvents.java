@@ -15,15 +15,15 @@ public interface ReplicaEvents {
 
     void queueFull(String queue);
 
-    /** This queue has more messages than before that may leave, as applied here. */
+    /** Called when more messages of this queue have become available, as applied here. */
     void arrived(String queue);
 
-    /** {@link ReplicaCore#endOfBatch} has done its work. */
+    /** Called at the end of {@link ReplicaCore#endOfBatch}. */
     default void batchEnded(long now) {}
 
     /** Describes the state of this node, for error messages. */
     String situation();
 
-    /** The node cannot go on and must stop. */
+    /** Reports a fatal error: the node must stop. */
     void fatal(RuntimeException cause);
 }

@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that the runtime can do with a replica, whose parts stay private to this package. The methods are grouped by the
- * thread that may call them.
+ * The runtime's interface to a replica, whose parts stay private to this package. The methods are grouped by the thread
+ * that may call them.
  */
 public final class ReplicaFacade {
     final ReplicaCore core;
@@ -62,7 +62,10 @@ public final class ReplicaFacade {
         return status;
     }
 
-    /** Why this member refuses the command now, or a read if it is null; null when it accepts it. */
+    /**
+     * Returns the exception with which this member rejects the command (a read, if it is null), or null if it accepts
+     * it.
+     */
     public @Nullable RaftQueueException refusal(@Nullable Command command, long heapGrowth) {
         return admission.refusal(command, heapGrowth, status.facts());
     }
@@ -92,21 +95,24 @@ public final class ReplicaFacade {
         core.clocks.look(current, wallMillis, now);
     }
 
-    /** Writes the newest snapshot with its messages. Throws what {@code ended} supplies if the node closes meanwhile. */
+    /**
+     * Writes the latest snapshot and its messages. Throws the exception from {@code closedException} if the node closes
+     * meanwhile.
+     */
     public void backup(OutputStream to, Supplier<RaftQueueException> ended) throws IOException, InterruptedException {
         new BackupWriting(core, ended).write(to);
     }
 
     // The raft thread
 
-    /** Publishes the status if that is due, or if there is {@code news}. */
+    /** Publishes the status if it is due or has {@code changed}. */
     public void publishStatus(long now, boolean news) {
         if (status.post(now, news)) {
             core.heap.look(core.state());
         }
     }
 
-    /** What operators have yet to be told about the free disk space, or null. */
+    /** Returns a pending message for operators about the free disk space, or null. */
     public @Nullable String diskNews() {
         return core.disk.news(core.now());
     }
@@ -164,7 +170,10 @@ public final class ReplicaFacade {
         core.membership.reach().handOverTo(id, core.now());
     }
 
-    /** One step of a graceful shutdown. Returns whether nothing is in flight, and no leadership is left to hand over. */
+    /**
+     * Performs one step of a graceful shutdown. Returns whether nothing is in flight and no leadership remains to
+     * transfer.
+     */
     public boolean tryToLeave() {
         if (!core.session.idle()) {
             return false;
@@ -178,7 +187,7 @@ public final class ReplicaFacade {
                 || members.voters().size() < 2;
     }
 
-    // After the raft thread has ended
+    // After the Raft thread has stopped
 
     /** Fails the calls that the raft thread owned. */
     public void endCalls(Supplier<RaftQueueException> notApplied, String why) {
@@ -193,7 +202,7 @@ public final class ReplicaFacade {
         core.transfers.close();
     }
 
-    /** Call it after the disk threads have ended, and before the log is closed. */
+    /** Call it after the disk threads have stopped, and before the log is closed. */
     public void saveClock() {
         core.wallClock.close();
     }

@@ -7,21 +7,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * After a disaster, people put backups back, and mark each with an empty file. The marked members tell it whoever wants to
- * lead. As no majority is there without them, the next leader knows it, and its first entry says it to the state: see
- * {@link io.raftqueue.internal.queue.QueueState#restored}. When that entry is applied, the mark goes.
+ * Handles the marker, an empty file, that operators put into each directory restored from a backup. Marked members
+ * notify every candidate. Since no majority exists without them, the next leader learns of the restore and records it
+ * in its first entry: see {@link io.raftqueue.internal.queue.QueueState#restored}. The marker is deleted when that
+ * entry is applied.
  *
- * <p>Owned by the raft thread.
+ * <p>Owned by the Raft thread.
  */
 final class RestoredMark {
     private static final Logger LOG = LoggerFactory.getLogger(RestoredMark.class);
 
-    /** More elections than there are in two years, and the seconds of that time: see {@link #leaveLostTerms}. */
+    /** More than the number of elections, and of seconds, in two years: see {@link #skipLostTerms}. */
     private static final long LOST_TERMS = 1 << 26;
 
     private final ReplicaCore core;
 
-    /** Entries of later terms were written after the backup was put back, perhaps before the last start. */
+    /** Entries of later terms were written after the restore, possibly before the last restart. */
     private final long termAtStart;
 
     private boolean marked;
@@ -38,15 +39,15 @@ final class RestoredMark {
     }
 
     /**
-     * What was lost had terms behind that of the backup. If they came again, a member that still has what was lost would
-     * take it for what happens now. Mostly the clock prevents that, see
-     * {@link io.raftqueue.internal.consensus.ConsensusOptions#startedAt}: but not if it is behind, or if one was far ahead
-     * before.
+     * Skips the terms that the lost history used after the backup. If they were reused, a member that still has that
+     * history would mistake it for the current one. Usually the clock prevents this, see
+     * {@link io.raftqueue.internal.consensus.ConsensusOptions#startedAt}, but not if it is behind or a clock was once
+     * far ahead.
      */
     private void leaveLostTerms() {
         long next = termAtStart + LOST_TERMS;
         if (core.log.term() < next) {
-            core.log.saveTermAndVote(next, null); // the others hear of it before they are elected
+            core.log.saveTermAndVote(next, null); // the others learn this term before they are elected
         }
     }
 
@@ -58,19 +59,19 @@ final class RestoredMark {
 
     void told() {
         RaftRole role = core.consensus.role();
-        // Who no longer wants to lead hears it too late: the leader has told the state.
+        // A member that is no longer a candidate ignores it: the leader has already recorded the restore.
         told |= role == RaftRole.PRE_CANDIDATE || role == RaftRole.CANDIDATE;
     }
 
-    /** Whether the state has to learn it. Not before every member can read that. */
+    /** Whether the restore has yet to be recorded in the state. False until every member can read such an entry. */
     boolean isNews() {
         return (marked || told) && core.wallClock.shared();
     }
 
-    /** The state has learned it by an entry of that term, or this member got a snapshot of that term. */
+    /** Called when an entry of that term has recorded the restore, or a snapshot of that term was installed. */
     void applied(long term) {
         if (term <= termAtStart) {
-            return; // that was an earlier disaster
+            return; // that was an earlier restore
         }
         told = false;
         if (marked) {

@@ -19,20 +19,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when to write a snapshot and when to free log space. A snapshot holds ranges, not bodies, so its cost does
+ * Decides when to write a snapshot and when to reclaim log space. A snapshot holds ranges, not bodies, so its cost does
  * not grow with the backlog. It does grow with the tracked messages (leased, delayed, dead): a million take a third of
- * a second to encode. So another thread encodes the state. Meanwhile nothing is applied, which keeps the state as it is
- * without a copy. The raft thread goes on: it replicates, commits and sends heartbeats, and only callers of this member
- * wait for their answers.
+ * a second to encode, so another thread encodes the state. Nothing is applied meanwhile, which keeps the state stable
+ * without a copy. The Raft thread continues to replicate, commit and send heartbeats; only this member's callers wait.
  */
 final class SnapshotSchedule {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSchedule.class);
-    /** Limits what a restart has to apply again after the newest snapshot. */
+    /** Limits how much a restart has to replay after the latest snapshot. */
     private static final long EVERY_ENTRIES = 50_000;
 
     private static final long EVERY_BYTES = 64L << 20;
     private static final long RECLAIM_NANOS = TimeUnit.SECONDS.toNanos(3);
-    /** When disk space is scarce. */
+    /** The interval when disk space is scarce. */
     private static final long RECLAIM_SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final ReplicaCore core;
@@ -48,7 +47,7 @@ final class SnapshotSchedule {
     private volatile CompletableFuture<Void> newest = CompletableFuture.completedFuture(null);
 
     private volatile boolean reclaiming;
-    /** Whether it was logged that there is no room for a snapshot. Only for the thread that writes them. */
+    /** Whether the lack of space for a snapshot has been logged. Confined to the thread that writes snapshots. */
     private boolean toldNoRoom;
 
     private long lookedAt;
@@ -62,7 +61,7 @@ final class SnapshotSchedule {
         this.lastIndex = log.snapshotIndex();
     }
 
-    /** Entries with {@code more} bytes were applied. */
+    /** Called after entries of {@code addedBytes} were applied. */
     void applied(long more) {
         bytes += more;
         long index = core.state().appliedIndex();
@@ -71,7 +70,7 @@ final class SnapshotSchedule {
         }
     }
 
-    /** Writes a snapshot of the applied state, unless the newest one has it. */
+    /** Writes a snapshot of the applied state, unless the latest one is up to date. */
     CompletableFuture<Void> take() {
         CompletableFuture<Void> done = publish();
         return done == null ? CompletableFuture.completedFuture(null) : done;
@@ -128,7 +127,7 @@ final class SnapshotSchedule {
         return done;
     }
 
-    /** Nothing was applied since the state was encoded, so the log's index of messages is of the same moment. */
+    /** Nothing was applied since the state was encoded, so the log's message index is consistent with it. */
     private void write(SnapshotPoint point, byte[] state, CompletableFuture<Void> done) {
         SnapshotDraft draft = log.draftSnapshot(new StoredSnapshot(
                 point.index(), point.term(), point.time(), state, InternalEntryCodec.encode(point.configuration())));
@@ -138,13 +137,13 @@ final class SnapshotSchedule {
                 core.world.raftThread().accept(() -> core.consensus.snapshotInstalled(point, core.now()));
                 toldNoRoom = false;
                 done.complete(null);
-            } catch (NoSpaceException full) { // the next one is tried soon
+            } catch (NoSpaceException full) { // retried soon
                 if (!toldNoRoom) {
                     toldNoRoom = true;
                     LOG.warn("{}: {}", core.world.self().name(), full.getMessage());
                 }
                 done.completeExceptionally(full);
-            } catch (RuntimeException | Error e) { // the log has failed, and so the node; or memory was lacking
+            } catch (RuntimeException | Error e) { // the log has failed, and so has the node; or memory ran out
                 done.completeExceptionally(e);
                 throw e;
             } finally {
@@ -174,7 +173,7 @@ final class SnapshotSchedule {
         }
     }
 
-    /** The node closes: fails the snapshot that callers wait for. */
+    /** Fails the snapshot that callers are waiting for, because the node is closing. */
     void close(Supplier<? extends RuntimeException> cause) {
         newest.completeExceptionally(cause.get());
     }

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends snapshots, with the bodies of their messages, to members that need entries which the log no longer has (Raft,
- * section 7). The receiver asks for one piece after the other, so only a lost piece is sent again, and the leader keeps
- * nothing in memory. Pieces are read and written off the raft thread; the raft thread installs the snapshot.
+ * section 7). The receiver requests one chunk at a time, so only a lost chunk is resent and the leader buffers nothing.
+ * Chunks are read and written off the Raft thread; the Raft thread installs the snapshot.
  */
 final class SnapshotTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfers.class);
@@ -31,11 +31,13 @@ final class SnapshotTransfers {
     private static final long RESEND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(20);
     /**
-     * The pause after a transfer whose receiver answered but made no progress. Meanwhile the log frees space, see
+     * The backoff after a transfer whose receiver responded but made no progress. Meanwhile the log reclaims space, see
      * {@link SnapshotSchedule}.
      */
     private static final long STALLED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
-    /** While callers are served, a transfer pauses after each piece for this many times the duration of the piece. */
+    /**
+     * While the node is serving traffic, a transfer pauses after each chunk for this multiple of the chunk's duration.
+     */
     private static final int REST = 2;
 
     private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -43,21 +45,21 @@ final class SnapshotTransfers {
     private static final class Outgoing {
         final long id;
         final OutgoingSnapshot source;
-        /** The leader's term when the transfer began: later pieces carry it, too. */
+        /** The leader's term when the transfer started. All chunks carry it. */
         final long term;
 
         long offset;
         /**
-         * The highest offset that the receiver asked for. Asking for it again is no progress: otherwise a receiver with
-         * a full disk would never end the transfer.
+         * The highest offset that the receiver has requested. Requesting it again is not progress; otherwise a transfer
+         * to a receiver with a full disk would never time out.
          */
         long reached;
-        /** Whether the last answer showed no progress. */
+        /** Whether the last response showed no progress. */
         boolean stalls;
 
         long sentAt;
         long progressAt;
-        /** The last index of the log when the last piece was sent. If it has grown, callers are being served. */
+        /** The last log index when the last chunk was sent. If the log has grown since, the node is serving traffic. */
         long logEnd;
 
         boolean resting;
@@ -92,7 +94,7 @@ final class SnapshotTransfers {
         this.nextId = firstId;
     }
 
-    /** Begins a transfer when the leader's consensus asks for it. */
+    /** Starts a transfer at the request of the leader's consensus module. */
     void begin(Member follower, long now) {
         close(outgoing.remove(follower.incarnation()));
         Long pause = pauses.get(follower.incarnation());
@@ -111,7 +113,10 @@ final class SnapshotTransfers {
         readAndSend(follower.incarnation(), transfer, now);
     }
 
-    /** The messages that the member took according to its kept answers, which it may learn only from the snapshot. */
+    /**
+     * Returns the messages that the member took according to its retained results, which it may learn only from the
+     * snapshot.
+     */
     private static List<MessageRange> takenBy(Member member, StoredSnapshot snapshot) {
         return QueueState.restore(snapshot.state()).keptTakes(member.incarnation()).stream()
                 .map(ClientSession::messages)
@@ -160,7 +165,7 @@ final class SnapshotTransfers {
             core.consensus.snapshotSent(follower, transfer.source.index(), now);
             close(outgoing.remove(follower));
         } else if (progress.nextOffset() != transfer.offset && progress.nextOffset() >= 0) {
-            // The offset may be smaller than before: a receiver that restarted or ran out of disk space begins again.
+            // The offset may decrease: a receiver that restarted or ran out of disk space starts over.
             transfer.offset = progress.nextOffset();
             if (log.lastIndex() == transfer.logEnd) {
                 readAndSend(follower, transfer, now);
@@ -171,7 +176,7 @@ final class SnapshotTransfers {
         }
     }
 
-    /** A piece from the leader. */
+    /** Handles a chunk from the leader. */
     void received(UUID leader, SnapshotChunk chunk, long now) {
         if (writing) {
             return;
@@ -184,7 +189,7 @@ final class SnapshotTransfers {
         }
         Incoming current = incoming;
         if (current != null && current.leader().equals(leader) && chunk.transferId() < current.transferId()) {
-            return; // of a transfer that its leader has given up
+            return; // belongs to a transfer that the leader has abandoned
         }
         if (current == null
                 || current.transferId() != chunk.transferId()
@@ -237,7 +242,7 @@ final class SnapshotTransfers {
         }
     }
 
-    /** The leader begins another transfer when it gets no answer. */
+    /** Aborts the transfer. The leader starts another when it gets no response. */
     private void giveUp(Incoming from) {
         incoming = null;
         from.receiver().close();
@@ -275,7 +280,7 @@ final class SnapshotTransfers {
                 .sum();
     }
 
-    /** This node no longer leads, or closes. */
+    /** Cancels all outgoing transfers, when this node loses leadership or closes. */
     void stopSending() {
         outgoing.values().forEach(this::close);
         outgoing.clear();

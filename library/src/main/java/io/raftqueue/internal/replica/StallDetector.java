@@ -18,7 +18,7 @@ final class StallDetector {
     /** After a stall of this length, the node reports that it is not ready. */
     private static final long UNRESPONSIVE_MILLIS = 3_000;
 
-    /** Half of the shortest election timeout. */
+    /** Half of the minimum election timeout. */
     private static final long SHORT_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** How long it may take to read the messages that queued up during a stall. */
@@ -46,7 +46,7 @@ final class StallDetector {
         long nanos = nanoTime.getAsLong();
         long before;
         long wall;
-        do { // a stall between the two clocks would look as if the wall clock had been set
+        do { // a stall between the two reads would look like a step of the wall clock
             before = nanos;
             wall = wallMillis.getAsLong();
             nanos = nanoTime.getAsLong();

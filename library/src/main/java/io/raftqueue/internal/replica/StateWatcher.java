@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the changes of the state: tells the log where bodies are and which were removed, keeps the figures that any
- * thread may read, and reports new messages.
+ * Observes state changes: updates the log's body index, maintains queue stats that any thread may read, and reports new
+ * messages.
  */
 final class StateWatcher extends BodyPlaces {
     private final ReplicaEvents events;
@@ -56,8 +56,8 @@ final class StateWatcher extends BodyPlaces {
     }
 
     /**
-     * A snapshot replaced the state. Other threads read the figures meanwhile, and a read reports a queue without
-     * figures as empty: so every queue of the state must have its figures at every moment.
+     * Called after a snapshot has replaced the state. Other threads read concurrently and treat a queue without stats
+     * as empty, so every queue of the state must have stats at all times.
      */
     void reset(QueueState state) {
         secret = state.secret();

@@ -16,7 +16,9 @@ final class UnreadTakes {
     /** When each range was taken. */
     private final Map<MessageRange, Long> unread = new ConcurrentHashMap<>();
 
-    /** On the raft thread, before a snapshot without these messages allows the log to delete them. */
+    /**
+     * Retains the taken messages. Call it on the Raft thread, before a snapshot without them lets the log delete them.
+     */
     void took(List<? extends Result> results, long now) {
         for (Result result : results) {
             if (result instanceof Result.Taken taken && taken.count() > 0) {
@@ -29,12 +31,12 @@ final class UnreadTakes {
         unread.put(messages, now);
     }
 
-    /** From any thread. */
+    /** Releases messages that have been read. Thread-safe. */
     void wereRead(Result.Taken taken) {
         unread.remove(ClientSession.messages(taken));
     }
 
-    /** A live view of the unread messages, without those that waited too long. */
+    /** Returns a live view of the unread messages, after evicting the expired ones. */
     Set<MessageRange> messages(long now) {
         unread.values().removeIf(since -> now - since >= PATIENCE_NANOS);
         return unread.keySet();

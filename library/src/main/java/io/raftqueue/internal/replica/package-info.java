@@ -1,36 +1,37 @@
 /**
- * The core of one replica: how a command gets to the log, through the state, and back. It has no thread, clock or socket
- * of its own, so that the simulation can run whole clusters in one thread.
+ * The core of one replica: the path of a command to the log, through the state machine, and back to its caller. It has
+ * no thread, clock or socket of its own, so the simulation can run whole clusters in one thread.
  *
  * <p>{@code QueueBackend} and {@code ClusterMember} are what the API needs of a replica. The subpackages depend on each
  * other in one direction: {@code runtime} and {@code offline} use this package, which uses {@code call} and
  * {@code status}. {@code ReplicaCore} and its parts are private to this package:
  *
  * <ul>
- *   <li>{@code runtime} sees a {@code ReplicaFacade}, with its {@code BatchProcessor} and {@code PeerInbox}, and provides
- *       the {@code Environment}.
- *   <li>{@code offline} sees {@code LogReplay}.
- *   <li>{@code call} is served by {@code CoreSessionHost}, and {@code status} by {@code CoreStatusSource}.
+ * <li>{@code runtime} sees a {@code ReplicaFacade}, with its {@code BatchProcessor} and {@code PeerInbox}, and provides
+ *     the {@code Environment}.
+ * <li>{@code offline} sees {@code LogReplay}.
+ * <li>{@code call} is served by {@code CoreSessionHost}, and {@code status} by {@code CoreStatusSource}.
  * </ul>
  *
  * <p>A command passes through these classes, in this order:
  *
  * <ul>
- *   <li>{@code Admission}: whether this member accepts it now.
- *   <li>{@code call.ClientSession}: sends it to the leader in a numbered batch.
- *   <li>{@code ForwardedBatches}: on the leader, appends each batch once and in order.
- *   <li>{@code LogSync}: calls fsync, on each member; {@code internal.consensus} commits what a majority has on disk.
- *   <li>{@code Applier}: applies committed entries to the {@code QueueState} and answers the session's callers.
+ * <li>{@code Admission} decides whether this member accepts it.
+ * <li>{@code call.ClientSession} sends it to the leader in a numbered batch.
+ * <li>{@code ForwardedBatches}, on the leader, appends each batch once and in order.
+ * <li>{@code LogSync} calls fsync on each member; {@code internal.consensus} commits what a majority has on disk.
+ * <li>{@code Applier} applies committed entries to the {@code QueueState} and completes the session's calls.
  * </ul>
  *
- * <p>Beside them: {@code StallDetector} (samples the clocks), {@code ClusterWallClock} (the clock of delays and times to
- * live), {@code DueDeliveries} (ends leases and delays in time), {@code SnapshotSchedule}, {@code SnapshotTransfers},
- * {@code StateWatcher} (where the bodies are), {@code LeaderDiskSpace} and {@code DiskWatch}, {@code RestoredMark}
+ * <p>Supporting classes: {@code StallDetector} (samples the clocks), {@code ClusterWallClock} (the clock for delays and
+ * TTLs), {@code DueDeliveries} (expires leases and delays), {@code SnapshotSchedule}, {@code SnapshotTransfers},
+ * {@code StateWatcher} (body locations and stats), {@code LeaderDiskSpace} and {@code DiskWatch}, {@code RestoreMarker}
  * (restored backups).
  *
- * <p>The raft thread owns everything in {@code ReplicaCore}. Invariants: only what is committed and applied is answered,
- * and time moves only in {@code ReplicaCore.sampleClocks}, which handles a stall first. {@code NodeSimulationTest} checks
- * clusters under faults of every kind, and {@code StallAtEveryStepTest} under a stall at each step of a batch.
+ * <p>The Raft thread owns everything in {@code ReplicaCore}. Invariants: a call succeeds only after its command is
+ * committed and applied, and time advances only in {@code ReplicaCore.sampleClocks}, which handles a stall first.
+ * {@code NodeSimulationTest} checks clusters under all kinds of faults, and {@code StallAtEveryStepTest} under a stall
+ * at each step of a batch.
  */
 @NullMarked
 package io.raftqueue.internal.replica;

@@ -105,7 +105,7 @@ class ClusterEventLogTest {
         node.receives(core, new Presence(true));
         pass(10, true);
         assertThat(lines.told())
-                .containsExactly("WARN node02 refuses sends, and receives go on: nearly full disks: node01");
+                .containsExactly("WARN node02 refuses sends, but receives still work: nearly full disks: node01");
         node.receives(core, new Presence(false));
         pass(10, true);
         assertThat(lines.told()).containsExactly("WARN node02 accepts sends again");

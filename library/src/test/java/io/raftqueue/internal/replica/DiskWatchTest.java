@@ -46,8 +46,8 @@ class DiskWatchTest {
         assertThat(told)
                 .singleElement()
                 .asString()
-                .startsWith("disk nearly full: 31 MiB free, 32 MiB must stay free: make room");
+                .startsWith("disk nearly full: 31 MiB free, 32 MiB must stay free: free some space");
         passes(20, 33);
-        assertThat(told).hasSize(2).last().asString().startsWith("the disk has room again: 33 MiB free");
+        assertThat(told).hasSize(2).last().asString().startsWith("the disk has enough space again: 33 MiB free");
     }
 }

@@ -124,7 +124,8 @@ class ReadinessTest {
         core.fsyncLatency.begin(node.now);
         node.pass(core, 4_000);
         board.post(node.now, true);
-        assertThat(board.status().notReady()).containsExactly("the disk does not answer: an fsync has taken 4s so far");
+        assertThat(board.status().notReady())
+                .containsExactly("the disk is not responding: an fsync has taken 4s so far");
         assertThat(board.status().figures()).containsEntry(NodeFigure.FSYNC_RUNNING_MILLIS.key(), 4_000.0);
         core.fsyncLatency.end(node.now);
         assertThat(board.status().ready()).isTrue();

@@ -27,22 +27,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's session (Raft thesis, 6.3). It packs its callers' commands into numbered batches, and sends a batch
- * again, byte for byte, until this member's own state has applied it. The state applies each number once and in order.
- * So a resend after a lost message, a failover or a step-down is safe, and one caller's commands keep their order with
- * many batches in flight. A deadline ends only the caller's future, see {@link OpenCalls}.
+ * This member's session (Raft thesis, 6.3). It packs commands into numbered batches, and resends a batch, byte for
+ * byte, until the local state has applied it. The state applies each serial once and in order, so a resend after a lost
+ * message, a failover or a step-down is idempotent, and one caller's commands keep their order with many batches in
+ * flight. A deadline fails only the caller's future, see {@link OpenCalls}.
  *
- * <p>Owned by the raft thread.
+ * <p>Owned by the Raft thread.
  */
 public final class ClientSession {
-    /** The most batches in flight. The state keeps the answers to as many. */
+    /** The maximum number of batches in flight. The state retains the results of as many. */
     public static final int WINDOW = 8;
     /** The limit for a batch of several commands; a larger command is sent alone. */
     static final int MAX_BATCH_BYTES = 1 << 20;
 
     static final int MAX_BATCH_COMMANDS = 2_048;
     private static final int MAX_COMMAND_BYTES = CommandCodec.MAX_BATCH_BYTES - CommandCodec.MAX_BATCH_OVERHEAD;
-    /** After this time without an answer, one batch is sent again. The time doubles with each resend. */
+    /** One batch is resent after this time without a response, with exponential backoff. */
     private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
     /** Added for each byte in flight, because a busy network may carry only 10 MB a second. */
@@ -54,13 +54,13 @@ public final class ClientSession {
     /** Completing a few callers costs less than handing them to another thread. */
     private static final int COMPLETE_INLINE = 2;
 
-    /** The call of a command. */
+    /** A call that submits a command. */
     public static final class Submission extends OpenCall<Result> {
         private static final long serialVersionUID = 1L;
-        /** What a message takes besides its bytes: the objects around them, and later its id in the answer. */
+        /** The heap overhead of a message: its wrapper objects, and later its id in the result. */
         private static final long BYTES_EACH = 100;
 
-        /** Until it is in a batch, which has it as bytes: as objects, it may take many times as much. */
+        /** Cleared once it is encoded in a batch, because the objects may be many times larger than the bytes. */
         private transient @Nullable Command command;
 
         private final boolean stores;
@@ -74,7 +74,7 @@ public final class ClientSession {
         /** Set by {@link VersionGate#tick}. */
         boolean blocksOthers;
 
-        /** That of the session in which it is queued. The change of stage publishes it to other threads. */
+        /** The gate of the session that queued this call. The stage change publishes it to other threads. */
         private transient @Nullable VersionGate gate;
 
         public Submission(
@@ -105,7 +105,8 @@ public final class ClientSession {
                 Consumer<@Nullable Result> late,
                 long deadline,
                 long since) {
-            // Only sends are counted, and so refused when the heap is full: others are small, and help to empty it.
+            // Only sends are counted, and so rejected when the heap is full: other commands are small, and help to free
+            // it.
             super(
                     caller,
                     late,
@@ -138,7 +139,7 @@ public final class ClientSession {
         final long serial;
         final Forward message;
         final List<Submission> submissions;
-        /** What it takes of the heap. */
+        /** The heap bytes that the batch uses. */
         final long heap;
         /** When it was first sent to the current leader. */
         long sentAt;
@@ -163,12 +164,12 @@ public final class ClientSession {
     private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
     private final Gathering gathering = new Gathering();
-    /** The time of the last answer or resend. */
+    /** The time of the last response or resend. */
     private long quietSince;
 
     private int quietTimes;
     private boolean answered;
-    /** When the batch that was answered last had been sent; 0 once {@link #answerTakes} includes it. */
+    /** When the last completed batch was sent; 0 once {@link #responseNanos} reflects it. */
     private long answeredSentAt;
 
     private long answerTakes;
@@ -205,7 +206,7 @@ public final class ClientSession {
         }
         call.gate = gate;
         call.enqueue();
-        waiting.add(call); // also when it has ended: then it never begins
+        waiting.add(call); // even if it has already failed: then it never starts
     }
 
     /** Packs waiting commands into batches and sends them, as far as the window and {@link #gatherNanos} allow. */
@@ -228,8 +229,8 @@ public final class ClientSession {
     }
 
     /**
-     * How long to gather commands before the next batch: 0 to send it now, {@code Long.MAX_VALUE} when nothing can be
-     * sent yet.
+     * Returns how long to wait for more commands before the next batch: 0 to send it now, {@code Long.MAX_VALUE} if
+     * nothing can be sent yet.
      */
     public long gatherNanos(long now) {
         if (waiting.isEmpty() || inFlight.size() == WINDOW || !open() || isHeld(waiting.element())) {
@@ -242,7 +243,7 @@ public final class ClientSession {
         return gate.decide(head) == Decision.WAIT && !head.isOver();
     }
 
-    /** For how long another batch is likely to follow; 0 if none is. */
+    /** Returns the time within which another batch is expected, or 0 if none is. */
     public long busyNanos(long now) {
         return gathering.busyNanos(now);
     }
@@ -263,7 +264,7 @@ public final class ClientSession {
         boolean full = inFlight.size() == WINDOW - 1;
         List<Submission> packed = new ArrayList<>();
         int bytes = 0;
-        String situation = null; // made once, as many may be refused here
+        String situation = null; // computed once, because many calls may be rejected here
         while (!waiting.isEmpty() && packed.size() < MAX_BATCH_COMMANDS) {
             Submission call = waiting.element();
             if (isHeld(call) || (!packed.isEmpty() && bytes + call.size > MAX_BATCH_BYTES)) {
@@ -274,8 +275,8 @@ public final class ClientSession {
             if (!gate.isSupported(call)) {
                 situation = situation == null ? host.situation() : situation;
                 call.refuse(VersionGate.refusal(call, situation));
-            } else if (full && call.deadline - now < answerTakes + answerTakes / 2) { // some answers take longer
-                // It would be answered too late, and delay those behind it until none is answered in time.
+            } else if (full && call.deadline - now < answerTakes + answerTakes / 2) { // allow for slower responses
+                // Shed load: it would miss its deadline, and delay the calls behind it until all of them miss theirs.
                 situation = situation == null ? host.situation() : situation;
                 call.refuse(tooLate(call, now, situation));
             } else if (call.begin()) {
@@ -303,12 +304,12 @@ public final class ClientSession {
         return new Batch(new Forward(epoch, serial, batch), packed);
     }
 
-    /** Sends the batches in flight again, in order: a change of leader or term may have lost them. */
+    /** Resends the in-flight batches in order, because a change of leader or term may have lost them. */
     public void leaderChanged(long now) {
         missed = 0;
         if (open()) {
             quietSince = now;
-            answeredSentAt = 0; // times of the last leader say nothing about this one
+            answeredSentAt = 0; // the previous leader's latency does not predict this one's
             answerTakes = 0;
             inFlight.forEach(batch -> {
                 batch.sentAt = now;
@@ -318,8 +319,8 @@ public final class ClientSession {
     }
 
     /**
-     * Sends only the newest batch again after a long time without an answer: on a busy network the others are still on
-     * their way, and sending them again would make it busier. A leader that lacks an earlier batch says which.
+     * Resends only the newest batch after a timeout: on a congested network the others are still in transit, and
+     * resending them would add to the load. A leader that lacks an earlier batch reports its serial.
      */
     private void askAfterQuiet(long now) {
         Batch newest = inFlight.peekLast();
@@ -345,14 +346,14 @@ public final class ClientSession {
     }
 
     /**
-     * The epoch of one start of a member: {@code start} makes it newer than those before, {@code life} is a random
-     * number.
+     * Returns the epoch for one run of a member: {@code start} orders it after earlier runs, and {@code nonce} is
+     * random.
      */
     public static long epochOf(long start, int life) {
         return (start << LIFE_BITS) | life(life);
     }
 
-    /** The random number that all epochs of one start share. */
+    /** Returns the random number that all epochs of one run share. */
     public static int life(long epoch) {
         return (int) epoch & ((1 << LIFE_BITS) - 1);
     }
@@ -361,7 +362,7 @@ public final class ClientSession {
         return epochOf((ended >>> LIFE_BITS) + 1, life(epoch));
     }
 
-    /** A leader did not append a batch of this member. */
+    /** Called when a leader has rejected a batch of this member. */
     public void refused(ForwardRefused refusal, long now) {
         if (refusal.epoch() == epoch && refusal.expectedSerial() > 0) {
             resendFrom(refusal.expectedSerial(), now);
@@ -369,9 +370,9 @@ public final class ClientSession {
     }
 
     /**
-     * A leader, or this member's own state, lacks the batches from {@code expectedSerial} on. If the state lacks one
-     * older than those in flight, it dropped the session with this member's removal, and a new session begins.
-     * Otherwise a leader that asks for an older one is outdated.
+     * Called when a leader or the local state lacks the batches from {@code expectedSerial} on. If the state lacks one
+     * older than those in flight, it dropped the session when this member was removed, and a new session starts.
+     * Otherwise a leader that requests an older one is stale.
      */
     public void resendFrom(long expectedSerial, long now) {
         Batch oldest = inFlight.peek();
@@ -382,7 +383,7 @@ public final class ClientSession {
             renew(epoch, now);
         } else if (expectedSerial >= oldest.serial && open()) {
             if (expectedSerial == missed && now - missedAt < QUIET_NANOS) {
-                return; // each batch behind the missing one causes its own refusal
+                return; // each batch after the missing one causes its own rejection
             }
             missed = expectedSerial;
             missedAt = now;
@@ -392,12 +393,12 @@ public final class ClientSession {
         }
     }
 
-    /** This member's own state refused a batch of this session, because it knows a newer one. */
+    /** Called when the local state has rejected a batch of this session because it knows a newer epoch. */
     public void fenced(long byEpoch, long now) {
         renew(Math.max(epoch, byEpoch), now);
     }
 
-    /** An installed snapshot shows that the session ended, but not which of its batches were applied before. */
+    /** Called when an installed snapshot shows that the session ended, but not which of its batches were applied. */
     public void endedUnseen(long byEpoch) {
         loseAll("this member's session ended meanwhile");
         epoch = newerThan(byEpoch);
@@ -405,8 +406,8 @@ public final class ClientSession {
     }
 
     /**
-     * Begins a new session. This member's own state did not apply the batches in flight, and never will under their old
-     * numbers: so they are sent again under new ones, in order.
+     * Starts a new session. The local state did not apply the in-flight batches and never will under their old serials,
+     * so they are renumbered and resent in order.
      */
     private void renew(long ended, long now) {
         epoch = newerThan(ended);
@@ -419,9 +420,9 @@ public final class ClientSession {
     }
 
     /**
-     * This member's own state applied the batch, or had applied it before.
+     * Called when the local state has applied the batch, now or earlier.
      *
-     * @param results null when they were not kept
+     * @param results null if they were not retained
      */
     public void applied(long serial, @Nullable List<Result> results) {
         answered = true;
@@ -432,7 +433,7 @@ public final class ClientSession {
             Batch batch = inFlight.remove();
             heap.applied(batch.heap);
             if (batch.serial < serial || results == null) {
-                // Only after installing a snapshot that no longer has the answers to this batch.
+                // Happens only after installing a snapshot that no longer has the results of this batch.
                 lost(batch.submissions, "its answer was not kept");
             } else {
                 answeredSentAt = batch.sentAt;
@@ -443,16 +444,16 @@ public final class ClientSession {
         }
     }
 
-    /** The bodies of taken messages, as the log knows them. */
+    /** Returns the log's range for the bodies of taken messages. */
     public static MessageRange messages(Result.Taken taken) {
         return new MessageRange(taken.bodyQueue(), taken.firstBody(), taken.count());
     }
 
     /**
-     * An installed snapshot covers the batch and has its kept answers. It also has the bodies of the messages that the
-     * batch took, as far as the leader still had them.
+     * Called when an installed snapshot covers the batch. The snapshot has the retained results, and the bodies of the
+     * messages that the batch took if the leader still had them.
      *
-     * @param results null when they were not kept
+     * @param results null if they were not retained
      */
     public void appliedUnseen(long serial, @Nullable List<Result> results, Predicate<MessageRange> readable) {
         Batch batch = inFlight.peek();
@@ -501,7 +502,7 @@ public final class ClientSession {
         askAfterQuiet(now);
     }
 
-    /** No answer will ever come. */
+    /** Fails these calls with an unknown outcome, because their results will never arrive. */
     private void lost(List<Submission> submissions, String why) {
         if (submissions.isEmpty()) {
             return;
@@ -536,15 +537,13 @@ public final class ClientSession {
         ended.forEach(b -> b.submissions.forEach(s -> s.fail(notApplied.get())));
     }
 
-    /** Fails the commands that were not sent: this member was removed, or the node closes. */
+    /** Fails the unsent commands, because this member was removed or the node is closing. */
     public void endWaiting(Supplier<? extends RuntimeException> notApplied) {
         waiting.forEach(s -> s.refuse(notApplied.get()));
         waiting.clear();
     }
 
-    /**
-     * The node closes: commands that were never sent fail with {@code notApplied}, the others with an unknown outcome.
-     */
+    /** Fails all calls: unsent commands with {@code notApplied}, the others with an unknown outcome. */
     public void close(Supplier<? extends RuntimeException> notApplied, String why) {
         endWaiting(notApplied);
         loseAll(why);

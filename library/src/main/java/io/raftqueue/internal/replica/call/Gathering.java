@@ -3,8 +3,8 @@ package io.raftqueue.internal.replica.call;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides how long the next batch of a session waits for more commands. An entry costs each member an fsync and several messages;
- * one more command in it costs little. Times are nanoseconds. Owned by the raft thread.
+ * Decides how long a session's next batch waits for more commands. An entry costs each member an fsync and several
+ * messages, while one more command in it costs little. Times are in nanoseconds. Owned by the Raft thread.
  */
 final class Gathering {
     private static final long LONGEST = TimeUnit.MILLISECONDS.toNanos(2);
@@ -12,13 +12,16 @@ final class Gathering {
     private long sentAt;
     private long answeredAt;
 
-    /** For how long callers that were answered are expected back: as long as their answer took, so that none waits twice that. */
+    /**
+     * How long to wait for completed callers to submit again: as long as their response took, so that latency at most
+     * doubles.
+     */
     private long patience;
 
-    /** How many commands were open at the last answer. */
+    /** The number of outstanding commands at the last response. */
     private int crowd;
 
-    /** Whether the newest batch followed the answer before it at once. */
+    /** Whether the latest batch immediately followed the previous response. */
     private boolean busy;
 
     void sent(long now) {
@@ -26,7 +29,9 @@ final class Gathering {
         busy = expecting(now) > 0;
     }
 
-    /** @param open the commands that wait or are in flight, with those that are answered now */
+    /**
+     * @param outstanding the commands that are queued or in flight, including those completing now
+     */
     void answered(int open, long batchSentAt, long now) {
         crowd = now == answeredAt ? Math.max(crowd, open) : open;
         answeredAt = now;
@@ -34,9 +39,9 @@ final class Gathering {
     }
 
     /**
-     * How long these commands wait for more; 0 to send them now. The first batch waits for half of the crowd, and the next ones
-     * until they are as large as those in flight. So one half is on the disks while the other half comes back. Up to three callers
-     * never wait for each other's return.
+     * Returns how long these commands wait for more; 0 to send them now. The first batch waits for half of the observed
+     * concurrency, and later ones until they are as large as those in flight. So one half is being written while the
+     * other half resubmits. Up to three callers never wait for each other.
      */
     long nanos(int waiting, int batchesInFlight, int commandsInFlight, long now) {
         if (batchesInFlight == 0) {
@@ -45,7 +50,7 @@ final class Gathering {
         return waiting * batchesInFlight >= commandsInFlight ? 0 : Math.max(0, LONGEST - (now - sentAt));
     }
 
-    /** For how long another batch is likely to follow; 0 if none is. */
+    /** Returns the time within which another batch is expected, or 0 if none is. */
     long busyNanos(long now) {
         return busy ? expecting(now) : 0;
     }

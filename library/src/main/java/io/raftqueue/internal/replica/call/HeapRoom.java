@@ -17,19 +17,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the heap has room for more tracked messages (those that are leased, delayed, dead, in a group, have their own
- * time to live or become dead letters when they expire) and for more keys of sends. A node whose heap they fill would
- * fail, again at each start. So it refuses to send such messages before that, and later to lease others than those; and
- * to lease any when there are many dead letters, because a leased message may become one.
+ * Decides whether the heap has capacity for more tracked messages (those that are leased, delayed, dead, in a group,
+ * have their own TTL or are dead-lettered on expiry) and for more idempotency keys. A node whose heap they filled would
+ * fail, and again on every restart. So it first rejects sends of such messages, and later leases of untracked ones. It
+ * rejects all leases when there are many dead letters, because a leased message may become one.
  *
- * <p>What is under way counts together with what is there: it is about to be there.
+ * <p>In-flight requests count together with the state, because they are about to become part of it.
  */
 public final class HeapRoom implements AutoCloseable {
     /** The heap bytes of a tracked message, with the position of its body. */
     private static final long BYTES_EACH = 300;
-    /** What a group takes that has one message. */
+    /** The heap bytes of a group with one message. */
     private static final long GROUP_BYTES = 180;
-    /** The heap bytes of a key, with what a snapshot takes while it is made. */
+    /** The heap bytes of an idempotency key, including its share of a snapshot being encoded. */
     private static final long KEY_BYTES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapRoom.class);
@@ -40,7 +40,7 @@ public final class HeapRoom implements AutoCloseable {
 
     private final HeapShare underWay;
 
-    /** What was under way, and may be in the state now. */
+    /** The bytes of completed requests, which may now be part of the state. */
     private long applied;
 
     private volatile long tracked;
@@ -53,20 +53,20 @@ public final class HeapRoom implements AutoCloseable {
         this.underWay = budget.share();
     }
 
-    /** The requests that this node has not answered yet. */
+    /** Returns the heap share of this node's in-flight requests. */
     public HeapShare underWay() {
         return underWay;
     }
 
     /**
-     * A request is no longer under way. It counts until the next {@link #look}, which finds what it added to the state. On
-     * the raft thread.
+     * Records a completed request. It still counts until the next {@link #refresh} measures what it added to the state.
+     * Called on the Raft thread.
      */
     void applied(long bytes) {
         applied += bytes;
     }
 
-    /** On the raft thread. */
+    /** Measures the state's heap usage. Called on the Raft thread. */
     public void look(QueueState now) {
         tracked = now.tracked();
         dead = now.dead();
@@ -77,15 +77,15 @@ public final class HeapRoom implements AutoCloseable {
     }
 
     /**
-     * Why this command is refused now, or null. Any thread may call this.
+     * Returns the exception that rejects this command, or null if there is capacity. Thread-safe.
      *
-     * @param more what the state takes more after it, see {@link #growth}
+     * @param addedBytes how much the state grows by it, see {@link #growth}
      */
     @Nullable
     public OverloadedException refusal(Command given, long more) {
         Command command = given.plain();
         boolean leases = command instanceof DeliveryCommand.Lease;
-        // An ack may send, and workers may lease, when others may not send: otherwise full queues would never drain.
+        // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
         long most = leases || command instanceof SendingCommand.AckAndSend
                 ? limits.stateForLeases()
                 : limits.stateForSends();
@@ -103,14 +103,14 @@ public final class HeapRoom implements AutoCloseable {
             return new OverloadedException(
                     "not stored: " + tracked + " messages that are leased, delayed, dead, in a group,"
                             + " have a time to live of their own or are kept when they expire, and " + keys
-                            + " known keys take half of this node's heap, with what is under way; other sends, takes and"
-                            + " leases go on; delete dead letters, shorten deduplicationWindow, or give all nodes more"
-                            + " heap");
+                            + " known keys take half of this node's heap, including requests in flight; "
+                            + "other sends, takes and leases still work; delete dead letters, shorten "
+                            + "deduplicationWindow, or give all nodes more heap");
         }
         return null;
     }
 
-    /** Workers wait without an exception, so the log says why. */
+    /** Also logs the reason, because workers just keep waiting and see no exception. */
     private OverloadedException notLeased(String why) {
         String text = "nothing was leased: " + why;
         warnings.add(text, System.nanoTime());
@@ -118,10 +118,10 @@ public final class HeapRoom implements AutoCloseable {
     }
 
     /**
-     * The heap bytes that the state takes more after this command. For a lease of any size, those of one message: it
-     * stands for all, which are few compared with the heap.
+     * Returns the heap bytes by which this command grows the state. A lease of any size counts as one message, because
+     * a lease is small compared with the heap.
      *
-     * @param queues those applied here by name, null if there is none
+     * @param queues looks up a queue's stats by name, returning null if it does not exist
      */
     public static long growth(Command given, Function<String, @Nullable QueueFigures> queues) {
         Command command = given.plain();

@@ -10,9 +10,9 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * Linearizable reads without writing (Raft thesis, 6.4): the leader names a commit index, confirmed by a majority after
- * the read began; the read then waits until this member has applied that far. Reads that arrive together share one
- * question to the leader. Owned by the raft thread.
+ * Linearizable reads by read index (Raft thesis, 6.4): the leader returns a commit index, confirmed by a majority after
+ * the read started, and the read waits until this member has applied it. Reads that arrive together share one request
+ * to the leader. Owned by the Raft thread.
  */
 public final class LinearizableReads {
     private static final int MAX_QUESTIONS = 4;
@@ -35,10 +35,10 @@ public final class LinearizableReads {
     private long nextId = 1;
 
     /**
-     * @param ask asks the consensus for the index, by the number of the question. It asks the leader, and asks again
-     *     after a failover
-     * @param cancel tells it that the question is no longer needed
-     * @param held whether the state must not be read just now
+     * @param requestIndex requests the read index from the consensus module, by request id. That module contacts the
+     *     leader, and retries after a failover
+     * @param cancel cancels a request that is no longer needed
+     * @param held whether reads must currently be held back
      */
     public LinearizableReads(LongConsumer ask, LongConsumer cancel, BooleanSupplier held, Executor completions) {
 
@@ -50,7 +50,7 @@ public final class LinearizableReads {
 
     public void add(OpenCall<Void> call) {
         call.enqueue();
-        waiting.add(call); // also when it has ended: then it never begins
+        waiting.add(call); // even if it has already failed: then it never starts
     }
 
     public void pump() {
@@ -65,7 +65,7 @@ public final class LinearizableReads {
         ask.accept(id);
     }
 
-    /** Asks again after a restart of the consensus. */
+    /** Repeats the pending requests after a restart of the consensus module. */
     public void askAgain() {
         questions.forEach((id, question) -> {
             if (question.index < 0) {
@@ -74,7 +74,7 @@ public final class LinearizableReads {
         });
     }
 
-    /** The leader answered: the reads wait until {@code index} is applied. */
+    /** Records the leader's response: the reads now wait until {@code index} is applied. */
     public void answered(long readId, long index, long applied) {
         Question question = questions.get(readId);
         if (question != null && question.index < 0) {
@@ -109,7 +109,7 @@ public final class LinearizableReads {
         });
     }
 
-    /** Fails the reads that wait for entries behind {@code lastIndex}: the log has no room for them. */
+    /** Fails the reads that wait for entries after {@code lastIndex}, for which the log has no space. */
     public void refuseBehind(long lastIndex, Supplier<? extends RuntimeException> cause) {
         questions.values().stream()
                 .filter(q -> q.index > lastIndex)

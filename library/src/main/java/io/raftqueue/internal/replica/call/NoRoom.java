@@ -10,12 +10,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles a batch that is too large for the leader's disk while smaller ones still fit. If the leader refused it, all
+ * Handles a batch that is too large for the leader's disk while smaller ones still fit. If the leader rejected it, all
  * later batches of its session would wait, even takes, which free space. So the leader appends the batch without its
- * messages: commands that store nothing are applied, and the result of the others shows that they were left out.
+ * messages: commands that store nothing are applied, and the results of the others show that they were dropped.
  *
- * <p>A purge of a queue that cannot exist replaces each command with messages: every release reads it, and it changes
- * nothing.
+ * <p>Each command with messages is replaced by a purge of a queue that cannot exist, a no-op that every release can
+ * read.
  */
 public final class NoRoom {
     private NoRoom() {}
@@ -29,15 +29,16 @@ public final class NoRoom {
     }
 
     /**
-     * The exception for the caller of a command that was left out; null for any other.
+     * Returns the exception for a command that was dropped, or null for any other.
      *
      * @param stores whether the command has messages
      */
     static @Nullable RuntimeException refusal(boolean stores, Result.Refused result) {
         // A command with messages never has this result otherwise.
         return stores && result.why() == Result.Refusal.NO_SUCH_QUEUE
-                ? new StorageFullException("not stored: the leader's disk has no room for a request of this size; takes"
-                        + " go on; free some space there and retry")
+                ? new StorageFullException(
+                        "not stored: the leader's disk has no space for a request of this size; takes still work;"
+                                + " free some space there and retry")
                 : null;
     }
 }

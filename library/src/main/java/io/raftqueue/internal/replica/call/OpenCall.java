@@ -11,22 +11,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A caller's request. The raft thread begins it, unless its deadline passes first: then it never begins, and its caller
- * can be told that it was surely not applied.
+ * A pending call. The Raft thread starts it, unless its deadline passes first: then it never starts, and can safely
+ * fail as "not applied".
  *
  * <p>An admitted call holds a share of the limits of {@link OpenCalls}, and releases it when it leaves its queue: by
- * {@link #begin}, {@link #refuse} or {@link #discardIfOver}. A passed deadline releases nothing, because the call stays
- * in memory until then; otherwise a stalled thread would collect calls without limit.
+ * {@link #begin}, {@link #reject} or {@link #discardIfDone}. A timeout releases nothing, because the call stays in
+ * memory until then; otherwise a stalled thread would accumulate calls without limit.
  */
 public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     public enum Stage {
         /** The raft thread has not seen it yet. */
         HANDED_IN,
-        /** The raft thread keeps it until it can begin. */
+        /** Queued on the Raft thread until it can start. */
         WAITING,
-        /** It began, and may be applied. */
+        /** Started, and may be applied. */
         UNDER_WAY,
-        /** It ended before it began. */
+        /** Failed or cancelled before it started. */
         OVER
     }
 
@@ -34,11 +34,11 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     private static final Logger LOG = LoggerFactory.getLogger(OpenCall.class);
 
     public final transient CompletableFuture<T> caller;
-    /** Receives the result, or null, when the caller has gone or was told that the outcome is unknown. */
+    /** Receives the result, or null, if the caller has cancelled or has been given an unknown outcome. */
     private final transient Consumer<@Nullable T> late;
 
     public final int size;
-    /** What it takes of the heap while it waits; 0 if that is little. */
+    /** The heap bytes that it uses while queued; 0 if negligible. */
     final long heap;
 
     final boolean changes;
@@ -49,7 +49,7 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     private transient @Nullable OpenCalls owner;
     private boolean holdsShare;
 
-    /** A call that takes little of the heap. */
+    /** Creates a call whose heap usage is negligible. */
     public OpenCall(
             CompletableFuture<T> caller,
             Consumer<@Nullable T> late,
@@ -61,9 +61,9 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     }
 
     /**
-     * @param size bytes that it occupies while it waits
-     * @param heap what it takes of the heap while it waits; 0 if that is little
-     * @param changes whether it may change anything once it has begun
+     * @param size its size in bytes while queued
+     * @param heap the heap bytes that it uses while queued; 0 if negligible
+     * @param mutates whether it may change the state once started
      */
     protected OpenCall(
             CompletableFuture<T> caller,
@@ -96,12 +96,12 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         }
     }
 
-    /** Notes that the call is in the queue from which it will begin; false when it has ended. */
+    /** Marks the call as queued. Returns false if it has already failed. */
     public boolean enqueue() {
         return compareAndSet(Stage.HANDED_IN, Stage.WAITING);
     }
 
-    /** Lets a call wait again that began but was surely not applied; false when it has ended. */
+    /** Requeues a call that started but was certainly not applied. Returns false if it is no longer in flight. */
     public boolean requeue() {
         if (!compareAndSet(Stage.UNDER_WAY, Stage.WAITING)) {
             return false;
@@ -113,14 +113,14 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         return true;
     }
 
-    /** Fails a call that leaves its queue without having begun. */
+    /** Fails a call that leaves its queue without having started. */
     public void refuse(RuntimeException why) {
         releaseShare();
         enqueue();
         end(Stage.WAITING, why);
     }
 
-    /** Whether nobody waits for this queued call any more. If so, the caller must remove it from its queue. */
+    /** Returns whether this queued call is already done. If so, the caller must remove it from its queue. */
     public boolean discardIfOver() {
         return isOver() && !begin();
     }
@@ -141,21 +141,24 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         }
     }
 
-    /** Passes on the result of a call whose caller no longer waits. An exception there is no failure of this node. */
+    /**
+     * Delivers the result of a call whose caller no longer waits. An exception from the callback does not fail the
+     * node.
+     */
     public void completeLate(@Nullable T result) {
         try {
             late.accept(result);
         } catch (RuntimeException | Error e) {
-            LOG.error("the callback for a late answer failed", e);
+            LOG.error("the callback for a late result failed", e);
         }
     }
 
-    /** Begins the call; false when its deadline has passed or its caller has gone. */
+    /** Starts the call. Returns false if it has timed out or was cancelled. */
     public boolean begin() {
         releaseShare();
         enqueue();
         if (!caller.isDone()) {
-            // From here on its deadline reports an unknown outcome, so the call must be sent.
+            // From here on a timeout reports an unknown outcome, so the call must be sent.
             return compareAndSet(Stage.WAITING, Stage.UNDER_WAY);
         }
         if (compareAndSet(Stage.WAITING, Stage.OVER)) {
@@ -164,12 +167,12 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         return false;
     }
 
-    /** Whether nobody waits for it any more. */
+    /** Whether the call has completed, failed or been cancelled. */
     public boolean isOver() {
         return caller.isDone() || get() == Stage.OVER;
     }
 
-    /** A call that changes nothing. */
+    /** Creates a read-only call. */
     public static <T> OpenCall<T> read(CompletableFuture<T> caller, long deadline, long since) {
         return new OpenCall<>(caller, ignored -> {}, 0, false, deadline, since);
     }

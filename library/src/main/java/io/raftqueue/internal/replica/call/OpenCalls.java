@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The calls that this node has not answered yet. Their number is limited, since callers that await no answer could fill
- * the memory. Each call ends at its deadline, whatever holds up the raft thread. Thread-safe.
+ * The pending calls of this node. Their number is limited, because asynchronous callers could otherwise exhaust the
+ * heap. Each call times out at its deadline, even if the Raft thread is blocked. Thread-safe.
  */
 public final class OpenCalls {
-    /** The most calls that may wait to begin. */
+    /** The maximum number of queued calls. */
     public static final int MAX_WAITING = 100_000;
 
     static final long MAX_WAITING_BYTES = MemoryLimits.WAITING_CALLS;
@@ -30,21 +30,23 @@ public final class OpenCalls {
     /** The waiting calls: {@link #ONE_CALL} for each, plus its bytes, so that both change in one step. */
     private final AtomicLong waiting = new AtomicLong();
 
-    /** @param heap counts what the waiting calls take of it */
+    /**
+     * @param heap accounts for the heap usage of queued calls
+     */
     public OpenCalls(String node, HeapShare heap) {
         this.node = node;
         this.heap = heap;
     }
 
     /**
-     * Counts the call until it leaves its queue. If too much waits, or the heap has no room for it, fails it and returns
-     * false.
+     * Admits the call and counts it until it leaves its queue. Fails it and returns false if too much is queued or the
+     * heap has no capacity for it.
      */
     public boolean enter(OpenCall<?> call) {
         if (call.heap > 0 && !heap.take(call.heap)) {
-            call.caller.completeExceptionally(
-                    new OverloadedException("not stored: requests that are under way and messages"
-                            + " that wait take three quarters of the heap of node " + node
+            call.caller.completeExceptionally(new OverloadedException(
+                    "not stored: requests in flight and messages that wait take three quarters of the "
+                            + "heap of node " + node
                             + ", and this one would take "
                             + (call.heap >> 10) + " KiB; retry later, in smaller parts, or give the node more heap"));
             return false;
@@ -73,7 +75,7 @@ public final class OpenCalls {
     }
 
     /**
-     * Ends the calls whose deadline has passed.
+     * Fails the calls whose deadline has passed.
      *
      * @param state describes this node, for error messages
      */
@@ -86,13 +88,13 @@ public final class OpenCalls {
         }
     }
 
-    /** The node ends. Fails the calls that nothing else has ended, such as the one whose task stopped the raft thread. */
+    /** Fails all remaining calls at shutdown, such as the one whose task terminated the Raft thread. */
     public void close(Supplier<? extends RuntimeException> notApplied) {
         for (OpenCall<?> call = open.poll(); call != null; call = open.poll()) {
             if (call.caller.isDone()) {
                 continue;
             }
-            // The raft thread may still run, and must not begin a call that was told "not applied".
+            // The Raft thread may still be running, and must not start a call that failed as "not applied".
             RuntimeException why = notApplied.get();
             if (call.end(Stage.HANDED_IN, why) || call.end(Stage.WAITING, why)) {
                 continue;
@@ -109,12 +111,12 @@ public final class OpenCalls {
         String within = " within " + call.elapsed(now);
         boolean ended = call.end(
                         Stage.HANDED_IN,
-                        new NoLeaderException("not applied: " + node + " did not come to this request" + within
-                                + ": its disk does not answer, or the machine has no time for it; ask another node, retry"
-                                + " is safe"))
+                        new NoLeaderException("not applied: " + node + " did not get to this request" + within
+                                + ": its disk is not responding, or the machine is overloaded; try another "
+                                + "node, retry is safe"))
                 || (call.get() == Stage.WAITING && call.end(Stage.WAITING, call.timedOutInQueue(now, state)));
         Stage stage = ended ? Stage.OVER : call.get();
-        if (stage == Stage.WAITING) { // a client has just put it back in line
+        if (stage == Stage.WAITING) { // a client has just requeued it
             end(call, now, state);
         } else if (stage == Stage.UNDER_WAY) { // else the raft thread is failing it just now
             call.caller.completeExceptionally(

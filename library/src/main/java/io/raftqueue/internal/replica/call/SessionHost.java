@@ -4,7 +4,7 @@ import io.raftqueue.internal.net.PeerMessage.Forward;
 
 /** What a {@link ClientSession} needs of its replica. Called on the raft thread. */
 public interface SessionHost {
-    /** Whether a leader is known that takes batches of this member. */
+    /** Whether a leader is known that accepts batches from this member. */
     boolean canForward();
 
     /** Sends the batch to the leader, or proposes it here. It may be lost. */

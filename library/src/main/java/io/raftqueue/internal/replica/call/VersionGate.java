@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether the command at the head of the session's queue may be sent. A member stops at a command that it cannot
- * read, so the command
+ * Decides whether the command at the head of the session's queue may be sent. A member stops at a command that it
+ * cannot read, so the command
  *
  * <ul>
- *   <li>is sent if every member is known to read its format level;
- *   <li>is refused if a connected member reports a lower level;
- *   <li>waits otherwise: a member has not reported yet, or is down and may come back upgraded.
+ * <li>is sent if every member is known to read its format level;
+ * <li>is rejected if a connected member reports a lower level;
+ * <li>waits otherwise: a member has not reported yet, or is down and may come back upgraded.
  * </ul>
  *
- * <p>Nothing overtakes a waiting command. Since a member may stay down for hours, the command is refused once it has
- * blocked sendable commands for too long. Owned by the raft thread, except for {@link #isSupported}.
+ * <p>Nothing overtakes a waiting command. Since a member may stay down for hours, the command is rejected once it has
+ * blocked sendable commands for too long. Owned by the Raft thread, except for {@link #isSupported}.
  */
 public final class VersionGate {
     /** A running member reports its level well within this time. */
@@ -57,8 +57,8 @@ public final class VersionGate {
     }
 
     /**
-     * Marks for refusal the commands that block a sendable one, after {@link #MAX_BLOCKING_NANOS} or half of the time that
-     * it had left. Call it only while a leader is known: without one, nothing is sendable.
+     * Marks for rejection the commands that have blocked a sendable one for {@link #MAX_BLOCKING_NANOS} or half of its
+     * remaining time. Call it only while a leader is known: without one, nothing is sendable.
      */
     void tick(Collection<Submission> queue, long now) {
         if (queue.isEmpty() || decide(queue.iterator().next()) != Decision.WAIT) {
@@ -84,7 +84,7 @@ public final class VersionGate {
         return blocked >= MAX_BLOCKING_NANOS || Math.min(blocked, now - call.since) >= call.deadline - now;
     }
 
-    /** Whether the refusal of this command names leases, as released versions do. */
+    /** Whether the error message for this command mentions leases, as in released versions. */
     static boolean namesLeases(Command command) {
         return command instanceof DeliveryCommand.Lease || command instanceof Command.Configure;
     }

@@ -1,17 +1,17 @@
 /**
- * A call from its admission to its answer. This package knows its replica only as a {@code SessionHost}.
+ * The life cycle of a call, from admission to response. This package knows its replica only as a {@code SessionHost}.
  *
  * <ul>
- *   <li>{@code HeapRoom}: whether the heap can take what a command adds.
- *   <li>{@code OpenCalls}: every caller that waits for an answer, until its deadline; {@code OpenCall}: one of them.
- *   <li>{@code ClientSession}: packs commands into numbered batches and sends them to the leader, again after a
- *       failover. {@code Gathering} decides when a batch leaves.
- *   <li>{@code VersionGate}: holds or refuses the next command if a member may not be able to read it.
- *   <li>{@code NoRoom}: what becomes of a batch that does not fit on the leader's disk.
- *   <li>{@code LinearizableReads}: reads, which need no log entry.
+ * <li>{@code HeapCapacity} decides whether the heap can hold what a command adds.
+ * <li>{@code OpenCalls} tracks every pending call until its deadline; {@code OpenCall} is one of them.
+ * <li>{@code ClientSession} packs commands into numbered batches, sends them to the leader, and resends them after a
+ *     failover. {@code BatchLinger} decides when a batch is sent.
+ * <li>{@code VersionGate} holds or rejects the next command if a member may be unable to read it.
+ * <li>{@code DiskCapacityFallback} handles a batch that does not fit on the leader's disk.
+ * <li>{@code LinearizableReads} serves reads, which need no log entry.
  * </ul>
  *
- * <p>Invariant: a caller is told "not applied" only when that is certain. {@code ClientSessionTest} and
+ * <p>Invariant: a call fails with "not applied" only when that is certain. {@code ClientSessionTest} and
  * {@code OpenCallsTest} check this.
  */
 @NullMarked

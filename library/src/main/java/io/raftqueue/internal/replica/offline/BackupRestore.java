@@ -16,27 +16,27 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Makes the data directory for the first node of a new cluster out of a backup: see {@link DataDirectory#beginGeneration}. Its
- * first start gives it the id of the node.
+ * Creates the data directory for the first node of a new cluster from a backup: see
+ * {@link DataDirectory#beginGeneration}. The node id is assigned on the first start.
  */
 public final class BackupRestore {
-    /** A file that is there until the whole backup is. No node starts with it. */
+    /** A marker file that exists until the restore is complete. A node does not start while it exists. */
     public static final String UNFINISHED = "restoring";
 
-    /** What may be in an empty directory: the first is of the file system. */
+    /** The files that an empty directory may contain. The first belongs to the file system. */
     private static final Set<String> NOTHING = Set.of("lost+found", "LOCK");
 
     private BackupRestore() {}
 
     /**
-     * Reads the backup into the directory, which is made if it is not there. If this fails, the directory is empty again; after
-     * a crash, it is empty or refuses to start, and this can be repeated.
+     * Restores the backup into the directory, creating it if necessary. On failure the directory is emptied; after a
+     * crash it is empty or cannot be started, and the restore can be repeated.
      *
-     * @throws IOException if the backup cannot be read, or is no whole one
-     * @throws IllegalStateException with cause and cure, if the directory cannot take it
+     * @throws IOException if the backup cannot be read or is incomplete
+     * @throws IllegalStateException with the cause and the remedy, if the directory cannot be used
      */
     public static BackupReader.Content restore(InputStream backup, Path directory) throws IOException {
-        NioDirectory.open(directory).close(); // makes it
+        NioDirectory.open(directory).close(); // creates it
         if (Files.exists(directory.resolve(UNFINISHED))) {
             empty(directory);
         }
@@ -76,7 +76,7 @@ public final class BackupRestore {
         return content;
     }
 
-    /** The file that says that it is not finished goes last. */
+    /** Empties the directory, deleting the marker file last. */
     private static void empty(Path directory) throws IOException {
         try (NioDirectory disk = NioDirectory.open(directory)) {
             String holder = disk.lock("queue restore");

@@ -13,7 +13,7 @@ public record DirectorySummary(
     /**
      * Another member of its cluster.
      *
-     * @param answer what was found at its address, for people; null if nobody answered, or it was not asked
+     * @param probeResult a description of what was found at its address; null if nothing responded or it was not probed
      */
     public record Peer(
             String id, String raftAddress, @Nullable String answer) {}

@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the members of a stopped node's cluster who they are, as a node does that looks for its cluster. They answer to the
- * node's own address, which is free while it is stopped.
+ * Probes the members of a stopped node's cluster for their identity, as discovery does. They respond to the node's own
+ * address, which is free while it is stopped.
  */
 final class OldMembers implements PeerPort.Listener {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -26,9 +26,9 @@ final class OldMembers implements PeerPort.Listener {
     private static final int CONNECT_MILLIS = 1_000;
 
     /**
-     * Who is at an address.
+     * The node found at an address.
      *
-     * @param incarnation of its directory; null if it listens but does not say who it is
+     * @param incarnation that of its directory; null if it listens but does not identify itself
      */
     record Found(
             @Nullable UUID incarnation,
@@ -40,7 +40,7 @@ final class OldMembers implements PeerPort.Listener {
     private OldMembers() {}
 
     /**
-     * Who is at these Raft addresses; nobody is where nothing listens.
+     * Returns the nodes at these Raft addresses, omitting addresses where nothing listens.
      *
      * @throws IOException if this node's own address cannot be used
      */
@@ -51,7 +51,8 @@ final class OldMembers implements PeerPort.Listener {
         try (var connections = new PeerConnections(own, false, start, tls, asking)) {
             connections.listen();
             connections.open();
-            UUID stranger = UUID.randomUUID(); // not the node itself: nobody is to take it for up
+            UUID stranger =
+                    UUID.randomUUID(); // not the node's own incarnation, so that the others do not consider it up
             long began = System.nanoTime();
             while (!asking.found.keySet().containsAll(addresses) && System.nanoTime() - began < PATIENCE_NANOS) {
                 for (String address : addresses) {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Deletes what a node wrote. */
+/** Deletes a node's files. */
 public final class OwnFiles {
     private OwnFiles() {}
 

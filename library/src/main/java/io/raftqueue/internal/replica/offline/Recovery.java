@@ -25,8 +25,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a survivor go on alone, after its majority was lost for good: see {@link DataDirectory#beginGeneration}. Before that, it
- * looks whether the majority is lost at all.
+ * Lets a surviving node continue alone after the permanent loss of a majority: see
+ * {@link DataDirectory#beginGeneration}. It first checks that the majority really is lost.
  */
 public final class Recovery {
     private final Path directory;
@@ -45,7 +45,7 @@ public final class Recovery {
         this.contents = contents(replica, Map.of());
     }
 
-    /** Reads the directory of a stopped node. Throws an IllegalStateException with the cause and the cure. */
+    /** Reads the directory of a stopped node. Throws an IllegalStateException with the cause and the remedy. */
     public static Recovery of(Path directory) {
         try (StoppedReplica replica = StoppedReplica.open(directory, false)) {
             return new Recovery(directory, replica);
@@ -81,12 +81,12 @@ public final class Recovery {
     }
 
     /**
-     * Asks the other members, then begins a new cluster.
+     * Probes the other members, then starts a new cluster.
      *
-     * @param raftAddress where the others reach this machine; null for the address of the node
-     * @param sure asked last; false leaves everything as it is
-     * @return what {@code sure} said
-     * @throws IllegalStateException with the cause and the cure
+     * @param raftAddress where the others reach this machine; null for the node's stored address
+     * @param confirm called last; if it returns false, nothing is changed
+     * @return the result of {@code confirm}
+     * @throws IllegalStateException with the cause and the remedy
      */
     public boolean run(@Nullable String raftAddress, @Nullable Tls tls, Predicate<DirectorySummary> sure)
             throws InterruptedException {
@@ -140,7 +140,7 @@ public final class Recovery {
         }
     }
 
-    /** The member whose directory answers, if it is still in this cluster. */
+    /** Returns the member that responded, if it is still in this cluster. */
     private @Nullable Member member(@Nullable Found who) {
         UUID incarnation = who == null ? null : who.incarnation();
         HelloAnswer answer = who == null ? null : who.answer();

@@ -17,8 +17,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a stopped replica would have if it went on alone with its directory: all entries count, also those of which nobody
- * knows whether they were committed. Changes nothing, and needs no more memory than the replica itself. For one thread.
+ * The state that a stopped replica would have if it continued alone: all log entries are applied, including those not
+ * known to be committed. Read-only, and needs no more memory than the replica itself. Not thread-safe.
  */
 public final class StoppedReplica implements AutoCloseable {
     private static final int BYTES_AT_ONCE = 8 << 20;
@@ -36,8 +36,8 @@ public final class StoppedReplica implements AutoCloseable {
     /**
      * Reads the directory.
      *
-     * @param salvages whether to read what a damaged directory still has, see {@link #damage}
-     * @throws IllegalStateException with the cause and the cure
+     * @param salvage whether to read what remains of a damaged directory, see {@link #damage}
+     * @throws IllegalStateException with the cause and the remedy
      */
     public static StoppedReplica open(Path directory, boolean salvages) {
         StoppedReplica replica = null;
@@ -76,7 +76,7 @@ public final class StoppedReplica implements AutoCloseable {
         }
     }
 
-    /** What cannot be read, for people; null if nothing is known. */
+    /** Returns a description of what cannot be read, or null if no damage is known. */
     public @Nullable String damage() {
         return damage == null ? stopped.damage() : damage;
     }
@@ -112,7 +112,7 @@ public final class StoppedReplica implements AutoCloseable {
         return StoredConfiguration.newest(log);
     }
 
-    /** What the calendar of the queues shows now, as far as this directory knows. */
+    /** Returns the current cluster wall clock, as far as this directory knows it. */
     public long calendar(long wallMillis) {
         ClockNote noted = log.clock();
         return noted == null ? state.time() : Math.max(state.time(), wallMillis - noted.wallAhead());

@@ -1,10 +1,10 @@
 /**
- * Operations on a data directory whose node does not run.
+ * Operations on the data directory of a stopped node.
  *
- * <p>{@code StoppedReplica} reads what the replica would hold, through the core's {@code LogReplay}. {@code Recovery}
- * lets it go on alone after the loss of a majority, once {@code OldMembers} has asked who is left; it reports a
- * {@code DirectorySummary}. {@code BackupRestore} fills a directory from a backup, and {@code OwnFiles} deletes what a
- * node wrote.
+ * <p>{@code StoppedReplica} reads the replica's state through the core's {@code LogReplay}. {@code Recovery} lets it
+ * continue alone after the loss of a majority, once {@code MemberProbe} has checked which members remain; it reports a
+ * {@code DirectorySummary}. {@code BackupRestore} fills a directory from a backup, and {@code DataFiles} deletes a
+ * node's files.
  */
 @NullMarked
 package io.raftqueue.internal.replica.offline;

@@ -14,11 +14,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of one {@code RaftHandle.setAsync}. Each is a call of the node's own session; together they have one answer. */
+/**
+ * The commands of one {@code RaftHandle.setAsync}. Each is a call in the node's own session, and they share one
+ * response.
+ */
 final class EngineBatch {
     private EngineBatch() {}
 
-    /** Why none of these commands is submitted; null if they are what a caller of the queues could have submitted. */
+    /**
+     * Returns the exception that rejects the whole batch, or null if a caller of the queue API could have submitted
+     * these commands.
+     */
     static @Nullable RuntimeException refusal(List<Command> commands, NodeOptions options) {
         for (Command command : commands) {
             if (command instanceof DeliveryCommand.PassTime
@@ -41,9 +47,9 @@ final class EngineBatch {
         return null;
     }
 
-    /** The encoded results, once all calls have ended. */
+    /** Returns the encoded results, once all calls have completed. */
     static CompletableFuture<byte[]> answer(List<CompletableFuture<Result>> calls) {
-        var answer = new CompletableFuture<byte[]>(); // not a dependent one, which would wrap the exception
+        var answer = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
         var unused = CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
                 .whenComplete((all, any) -> complete(answer, calls));
         return answer;

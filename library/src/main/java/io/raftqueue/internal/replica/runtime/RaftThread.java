@@ -17,14 +17,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that runs a {@link BatchProcessor}. Other threads hand it tasks, which it runs in batches. An exception
- * ends it: the node has then failed, and sends nothing more.
+ * The thread that runs a {@link BatchProcessor}. Other threads submit tasks, which it runs in batches. An exception
+ * terminates it: the node has then failed, and sends nothing more.
  *
- * <p>While it sleeps, a thread that has read a message may stand in for it, for one batch. That saves each commit two thread
- * switches. Batches never overlap, so to everything else a stand-in is the raft thread.
+ * <p>While it is idle, a thread that has read a message may run one batch inline. That saves two thread switches per
+ * commit. Batches never overlap, so the rest of the code treats that thread as the Raft thread.
  *
- * <p>The bytes of waiting messages from peers are limited: above the limit the reading threads wait, so that TCP slows
- * the sender. {@link OpenCalls} limits the calls.
+ * <p>Queued peer messages are limited in bytes: above the limit the reader threads block, so that TCP applies
+ * backpressure to the sender. {@link OpenCalls} limits the calls.
  */
 final class RaftThread {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -52,23 +52,25 @@ final class RaftThread {
     @GuardedBy("lock")
     private boolean ended;
 
-    /** The core while the thread sleeps, and nobody stands in. */
+    /** The core while the thread is idle and no inline batch is running; otherwise null. */
     @GuardedBy("lock")
     private @Nullable BatchProcessor idle;
 
     @GuardedBy("lock")
     private long wakeAt;
 
-    /** Of the batch of a stand-in. */
+    /** The exception thrown by an inline batch. */
     @GuardedBy("lock")
     private @Nullable Throwable failure;
 
-    // These belong to whoever runs the batch.
+    // Confined to the thread that runs the current batch.
     private long tickedAt;
     private boolean stalledSinceTick;
     private boolean tickDeferred;
 
-    /** @param onFailure called once, on the raft thread, which then ends */
+    /**
+     * @param onFailure called once, on the Raft thread, which then terminates
+     */
     RaftThread(Consumer<Throwable> onFailure) {
         this.onFailure = onFailure;
     }
@@ -79,7 +81,7 @@ final class RaftThread {
         raft.start();
     }
 
-    /** Ends the thread; its current batch is finished first. */
+    /** Stops the thread after its current batch. */
     void stop() {
         stopping = true;
         execute(() -> {}, () -> {});
@@ -100,10 +102,10 @@ final class RaftThread {
     }
 
     /**
-     * Runs the task on the raft thread.
+     * Runs the task on the Raft thread.
      *
-     * @param whenDropped runs instead when that thread ends before the task begins; on the calling thread if it has
-     *     already ended
+     * @param whenDropped runs instead if that thread terminates before the task starts; on the calling thread if it has
+     *     already terminated
      */
     void execute(Runnable task, Runnable whenDropped) {
         lock.lock();
@@ -122,9 +124,9 @@ final class RaftThread {
     }
 
     /**
-     * As {@link #execute}, for a peer's message: blocks while too many bytes from peers wait.
+     * Like {@link #execute}, for a peer's message. Blocks while too many bytes from peers are queued.
      *
-     * @param mayStandIn whether the caller has nothing else to do, also if the batch waits for the disk
+     * @param mayRunInline whether the calling thread can afford to run the batch, even if it blocks on the disk
      */
     void executeForPeer(Runnable task, int bytes, boolean mayStandIn) {
         BatchProcessor core;
@@ -209,8 +211,8 @@ final class RaftThread {
         // A task may have blocked on the disk. The commands that are proposed next must not lose that time.
         long now = sampleClocks(core);
         if (now - tickedAt >= TICK_NANOS) {
-            // After a stall, heartbeats wait in the queue or in a connection. They go first, or the leader would be
-            // missed. Never twice in a row: on a slow disk, every batch is a stall.
+            // After a stall, heartbeats are waiting in the queue or in a socket. Process them before the tick, or the
+            // election timer would fire. Never defer twice in a row: on a slow disk, every batch is a stall.
             tickDeferred = stalledSinceTick && !tickDeferred;
             stalledSinceTick = false;
             tickedAt = now;
@@ -223,9 +225,9 @@ final class RaftThread {
     }
 
     /**
-     * Sleeps until there are tasks, or a batch is due. Returns all of them; the list is valid until the next call.
+     * Waits until there are tasks or a batch is due, and returns all tasks. The list is valid until the next call.
      *
-     * @throws Throwable what the batch of a stand-in has thrown
+     * @throws Throwable the exception thrown by an inline batch
      */
     private List<Work> take(BatchProcessor core, long due) throws Throwable {
         lock.lock();
@@ -239,7 +241,7 @@ final class RaftThread {
                 }
             } finally {
                 while (idle == null) {
-                    wakeAt = System.nanoTime(); // so the stand-in wakes it
+                    wakeAt = System.nanoTime(); // so that the inline batch signals this thread
                     taskAdded.awaitUninterruptibly();
                 }
                 idle = null;
@@ -259,7 +261,7 @@ final class RaftThread {
         }
     }
 
-    /** Refuses later tasks, and returns those that still wait. */
+    /** Rejects later tasks, and returns those still queued. */
     private List<Work> end() {
         lock.lock();
         try {

@@ -33,15 +33,15 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     private final PeerConnections connections;
     /** The number of the process at the other end of each connection. */
     private final ConcurrentMap<HostPort, Long> processes = new ConcurrentHashMap<>();
-    /** Which member each of these processes is, so that its loss can be reported. */
+    /** The member that each of these processes runs, so that its loss can be reported. */
     private final ConcurrentMap<Long, UUID> members = new ConcurrentHashMap<>();
 
     private final DuplicateProcesses live = new DuplicateProcesses(server -> inbox().isPeer(server));
-    /** A random number of this process. */
+    /** A random id of this process. */
     private final long process = UUID.randomUUID().getLeastSignificantBits();
 
     private final @Nullable NodeTls tls;
-    /** What each caller's certificate says; empty without certificates. */
+    /** The verified identity of each inbound connection; empty without TLS. */
     private final ConcurrentMap<HostPort, TlsConnection> verified = new ConcurrentHashMap<>();
 
     private volatile @Nullable PeerInbox inbox;
@@ -49,9 +49,9 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     /**
      * Binds the port, but accepts no connections yet.
      *
-     * @param own the address that the others know
+     * @param advertised the address that the other members connect to
      * @param bind where to listen instead: {@code host:port}, or {@code :port} for every interface
-     * @param tls the certificates of this node; null to speak with everybody
+     * @param tls this node's certificates; null to accept unauthenticated peers
      */
     ReplicaNetwork(RaftThread thread, HostPort own, @Nullable String bind, @Nullable NodeTls tls) throws IOException {
         this.thread = thread;
@@ -61,8 +61,9 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         HostPort at = any ? new HostPort("localhost", listen.port()) : listen;
         if (tls == null && (any || !isLoopback(at))) {
             LOG.warn(
-                    "whoever reaches raft address {} can read and change everything: give each node its certificate,"
-                            + " by .tls(Tls.pem(path)) or -tls=FILE, or let only members reach this port",
+                    "anyone who can reach raft address {} can read and change everything: give each node "
+                            + "its certificate, by .tls(Tls.pem(path)) or -tls=FILE, or let only members reach this"
+                            + " port",
                     any ? ":" + at.port() : at);
         }
         this.connections = new PeerConnections(at, any, process, tls, this);
@@ -154,7 +155,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         }
     }
 
-    /** Nobody speaks in the name of another: neither by id, nor by the number of the other's directory. */
+    /** Prevents impersonation of another member, by id or by incarnation. */
     private void checkSender(Envelope envelope, TlsConnection by) {
         String known = inbox().idOf(envelope.sender());
         if (!by.isOf(envelope.senderId()) || (known != null && !known.equals(envelope.senderId()))) {
@@ -166,7 +167,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     private Verdict speaks(HostPort source, UUID sender) {
         Long from = processes.get(source);
         if (from == null) {
-            return Verdict.IGNORE; // its connection has just ended
+            return Verdict.IGNORE; // its connection has just closed
         }
         if (sender.equals(inbox().self())) {
             return from == process ? Verdict.IGNORE : Verdict.REFUSE;

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a replica runs on: its directory, its log, its threads, its connections and the JGroups channel around them. */
+/** The resources of a replica: its directory, log, threads, connections and the JGroups channel around them. */
 final class ReplicaStack {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStack.class);
     private static final long LEAVE_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -192,7 +192,7 @@ final class ReplicaStack {
         }
     }
 
-    /** Why this address cannot be reached; null when it can, or nothing was sent there. */
+    /** Returns why this address is unreachable, or null if it is reachable or nothing was sent there. */
     @Nullable
     String trouble(String raftAddress) {
         return network.connections().trouble(raftAddress);
@@ -210,8 +210,8 @@ final class ReplicaStack {
     }
 
     /**
-     * Runs what has to be done again and again, or callers wait for ever: fsync, and the end of overdue calls. Without
-     * memory for it once, it would not be done again.
+     * Runs a recurring task on which callers depend (fsync, or timing out calls) and fails the node on an Error.
+     * Otherwise one OutOfMemoryError would cancel the task, and callers would hang.
      */
     void endAtAnError(Runnable task) {
         try {
@@ -225,11 +225,14 @@ final class ReplicaStack {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException closing) {
-            LOG.debug("disk work of node {} is not begun: it is closing", options.id());
+            LOG.debug("disk work of node {} was skipped: it is closing", options.id());
         }
     }
 
-    /** On the raft thread: hands leadership over and completes when nothing is in flight, or at the deadline. */
+    /**
+     * Transfers leadership, and completes the future when nothing is in flight or at the deadline. Called on the Raft
+     * thread.
+     */
     void leaveBy(long deadline, CompletableFuture<Void> left) {
         if (core.tryToLeave() || System.nanoTime() - deadline >= 0) {
             left.complete(null);
@@ -241,12 +244,15 @@ final class ReplicaStack {
         }
     }
 
-    /** Whether the current thread closes the node after a failure. */
+    /** Whether the current thread is closing the node after a failure. */
     boolean onTeardown() {
         return Thread.currentThread() == teardown;
     }
 
-    /** After a failure: ends sockets and the raft thread on another thread, then runs {@code then} there. */
+    /**
+     * After a failure, closes the sockets and stops the Raft thread on another thread, then runs {@code callback}
+     * there.
+     */
     void abandon(Runnable then) {
         Thread thread = DaemonThreads.named(
                         "raftqueue-teardown-" + directory.identity().name())
@@ -259,8 +265,8 @@ final class ReplicaStack {
     }
 
     /**
-     * Deletes the files of a node that must not be in this cluster: it has stored nothing yet. Files of an earlier start
-     * are left to the operator.
+     * Deletes the files of a node that was rejected by the cluster on its first start, and so has stored nothing. Files
+     * from an earlier run are left to the operator.
      */
     void forgetMistake(Throwable cause) {
         if (cause instanceof MembershipException && directory.identity().epoch() == 1) {
@@ -275,7 +281,7 @@ final class ReplicaStack {
         try (directory;
                 log) {
             channel.close();
-            awaitTeardown(); // the raft thread has ended, perhaps with a failure
+            awaitTeardown(); // the Raft thread has stopped, possibly with a failure
             core.closeTransfers();
             endDiskWork();
             core.saveClock();
@@ -303,10 +309,7 @@ final class ReplicaStack {
         drain(ahead);
     }
 
-    /**
-     * The thread that closes the node after a failure uses the same objects, and may wait for the disk as often as this
-     * one.
-     */
+    /** Waits for the teardown thread, which uses the same objects and may block on the disk as often as this one. */
     private void awaitTeardown() {
         Thread thread = teardown;
         if (thread != null && thread != Thread.currentThread()) {
@@ -330,7 +333,7 @@ final class ReplicaStack {
         }
     }
 
-    /** Undoes the steps of a failed start, the last one first. */
+    /** Rolls back the steps of a failed start, in reverse order. */
     private static final class Undo implements AutoCloseable {
         private final ArrayDeque<Runnable> steps = new ArrayDeque<>();
 

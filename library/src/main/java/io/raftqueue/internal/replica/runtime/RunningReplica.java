@@ -68,7 +68,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final PublishedStatus published;
     private final Lifecycle lifecycle;
     private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
-    /** Ends the calls whose deadline has passed, whatever the raft thread does. */
+    /** Times out calls independently of the Raft thread. */
     private final ScheduledThreadPoolExecutor deadlines;
 
     private final NodeOptions options;
@@ -121,13 +121,13 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public void stop() {
         stack.raft.stop();
-        if (!lifecycle.isClosing()) { // so that no caller waits for a node that only seems to run
+        if (!lifecycle.isClosing()) { // otherwise callers would wait for a node that only appears to be running
             fail(new IllegalStateException("its JGroups channel was closed"));
         }
     }
 
     /**
-     * Waits until the status shows what the directory says: before that, a member would look like a node without a
+     * Waits until the status reflects the data directory. Before that, a member would look like a node without a
      * cluster.
      */
     private void awaitFirstStatus() {
@@ -188,9 +188,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     /**
-     * Hands a call to the raft thread, unless it is refused.
+     * Passes a call to the Raft thread, unless it is rejected.
      *
-     * @param task receives the call there, and begins or queues it
+     * @param task receives the call on that thread, and starts or queues it
      */
     private <T, C extends OpenCall<T>> CompletableFuture<T> enter(
             C call, @Nullable RaftQueueException refusal, Consumer<C> task) {
@@ -200,7 +200,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         return call.caller;
     }
 
-    /** Whether the call may begin. If not, it has failed. */
+    /** Returns whether the call is admitted. If not, it has been failed. */
     private boolean admits(OpenCall<?> call, @Nullable RaftQueueException refusal) {
         if (lifecycle.isClosing() || lifecycle.failure() != null) {
             call.caller.completeExceptionally(ended());
@@ -212,7 +212,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         return false;
     }
 
-    /** The raft thread ended before it came to this call. */
+    /** Fails a call that was still queued when the Raft thread stopped. */
     private void dropped(OpenCall<?> call) {
         call.refuse(ended());
     }
@@ -224,7 +224,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public CompletableFuture<byte[]> append(byte[] batch) {
-        // Its sender, epoch and serial are ignored: the state would refuse them, or take them for those of this node.
+        // The batch's sender, epoch and serial are ignored: the state would reject them, or mistake them for this
+        // node's.
         List<Command> commands = CommandCodec.decode(batch).commands();
         RuntimeException refusal = EngineBatch.refusal(commands, options);
         if (refusal != null) {
@@ -275,13 +276,13 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         return published.situation();
     }
 
-    /** The exception for calls after the end of this replica. */
+    /** Returns the exception for calls after this replica has closed or failed. */
     private RaftQueueException ended() {
         Throwable cause = lifecycle.failure();
         return cause != null
                 ? new NodeFailedException(
                         "not applied: node " + id() + " stopped: " + cause.getMessage()
-                                + "; close it, mend the cause and start it again",
+                                + "; close it, fix the cause and start it again",
                         cause)
                 : new ClosedException("not applied: node " + id() + " is closed");
     }
@@ -368,8 +369,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     private CompletableFuture<JoinOutcome> membership(
             Admin.Kind kind, String id, String raftAddress, boolean force, long deadlineNanos) {
-        // At the deadline the raft thread fails the call and says how far it got. This later end is for a blocked raft
-        // thread.
+        // At the deadline the Raft thread fails the call and reports its progress. This later timeout covers a blocked
+        // Raft thread.
         long end = deadlineNanos + MEMBERSHIP_GRACE_NANOS;
         var change =
                 new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
@@ -439,7 +440,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         }
     }
 
-    /** Ends the raft thread, by an exception. */
+    /** Terminates the Raft thread by throwing the exception. */
     @Override
     public void fatal(RuntimeException cause) {
         throw cause;
@@ -449,7 +450,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         listeners.forEach(event);
     }
 
-    /** The raft thread calls this before it ends, or the log does. */
+    /** Fails the node. Called by the Raft thread before it terminates, or by the log. */
     private void fail(Throwable cause) {
         if (!lifecycle.fail(cause)) {
             return;
@@ -463,8 +464,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     /**
-     * Ends all calls once, though both closing and a failure may call this. The raft thread, which owned them, has
-     * ended.
+     * Fails all calls, once, although both closing and a failure may call this. The Raft thread, which owned them, has
+     * stopped.
      */
     private void endCalls(String why) {
         if (!callsEnded.compareAndSet(false, true)) {
@@ -474,7 +475,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         endForCallers();
     }
 
-    /** The part of the end that needs nothing of the raft thread, which may still wait for the disk. */
+    /** The part of the shutdown that does not need the Raft thread, which may still be blocked on the disk. */
     private void endForCallers() {
         core.calls().close(this::ended);
         stack.channel.roleChanged(Role.SHUTDOWN);
@@ -490,7 +491,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         close(false, CLOSE_PATIENCE);
     }
 
-    /** @param patience how long to wait for a disk that hangs; closing goes on without the caller then */
+    /**
+     * @param timeout how long to wait for a hung disk; closing then continues in the background
+     */
     void close(boolean inGoodOrder, Duration patience) {
         if (!lifecycle.beginClose()) {
             lifecycle.awaitClosed();
@@ -522,7 +525,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         }
     }
 
-    /** Finishes calls in flight and hands leadership over, so that the others need no election timeout. */
+    /** Finishes in-flight calls and transfers leadership, so that the others need not wait for an election timeout. */
     private void leave() {
         long deadline = System.nanoTime() + LEAVE_NANOS;
         CompletableFuture<Void> left = new CompletableFuture<>();
@@ -531,7 +534,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             // Not orTimeout: its thread in the JDK would keep the class loader of the first caller in memory.
             left.get(LEAVE_NANOS + TimeUnit.SECONDS.toNanos(1), TimeUnit.NANOSECONDS);
         } catch (TimeoutException | ExecutionException late) {
-            LOG.debug("node {} ends without having left in good order", id(), late);
+            LOG.debug("node {} stops without completing its graceful shutdown", id(), late);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

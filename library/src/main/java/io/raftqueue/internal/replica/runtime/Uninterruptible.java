@@ -6,8 +6,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * Works with files for a caller on another thread. An interrupt closes the file that the interrupted thread uses, and
- * the caller may be interrupted at any time. Its interrupt flag stays set until the work is done.
+ * Runs file I/O on a separate thread, because an interrupt closes the channel that the interrupted thread is using, and
+ * the caller may be interrupted at any time. The caller's interrupt status is preserved.
  */
 final class Uninterruptible {
     private Uninterruptible() {}
@@ -19,12 +19,14 @@ final class Uninterruptible {
         });
     }
 
-    /** Throws unchecked exceptions of the work as they are. */
+    /** Returns the result of the work. Unchecked exceptions are rethrown unchanged. */
     static <T> T supply(String thread, Supplier<T> work) {
         return supply(thread, work, new CompletableFuture<>());
     }
 
-    /** @param done gets the result; whoever completes it before that ends the wait, but not the work */
+    /**
+     * @param done receives the result; completing it earlier ends the wait, but not the work
+     */
     static <T> T supply(String thread, Supplier<T> work, CompletableFuture<T> done) {
         Thread worker = DaemonThreads.named(thread).newThread(() -> {
             try {

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Logs for operators how this node sees the cluster: who leads, which voters are silent, whether this node serves, and
- * whether it refuses sends. It writes one line when a problem lasts, and one when it is over. It has its own thread,
- * because the raft thread may be blocked.
+ * Logs this node's view of the cluster for operators: the leader, unresponsive voters, readiness, and whether sends are
+ * rejected. It writes one line when a problem persists, and one when it is resolved. It has its own thread, because the
+ * Raft thread may be blocked.
  */
 public final class ClusterEventLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEventLog.class);
@@ -43,19 +43,22 @@ public final class ClusterEventLog implements AutoCloseable {
     private boolean served;
     private boolean toldSendsRefused;
     private long sendsRefusedAt;
-    /** The level at which it was logged that this node does not serve; null if it was not. */
+    /** The level at which "not ready" was logged; null if it was not. */
     private @Nullable Level toldIdle;
 
     private @Nullable Long idleSince;
-    /** Since when {@link #outside} is the reason; until it was logged once, since when there is any. */
+    /**
+     * Since when {@link #joinProblem} has been the reason; before the first log line, since when there has been any
+     * reason.
+     */
     private @Nullable Long outsideSince;
 
     private String outside = "";
     private String toldOutside = "";
 
     /**
-     * @param trouble why an address cannot be reached; null when it can
-     * @param others looks at the status too, as often as this log does
+     * @param connectionProblem returns why an address is unreachable, or null
+     * @param monitors also receives the status at each check
      */
     public ClusterEventLog(
             String id,
@@ -98,8 +101,8 @@ public final class ClusterEventLog implements AutoCloseable {
     }
 
     /**
-     * A first start may wait for others for ever. Logs for whom, and again when that has changed. Reasons may take turns, as when a
-     * host has two addresses that fail in different ways: then one is logged.
+     * Logs what a node without a cluster is waiting for, which may take indefinitely, and logs again when that changes.
+     * If reasons alternate, as when two addresses of a host fail differently, only one is logged.
      */
     private void outside(NodeStatus status, long now) {
         String reason = String.join("; ", status.notReady());
@@ -109,15 +112,15 @@ public final class ClusterEventLog implements AutoCloseable {
         outside = reason;
         if (now - outsideSince >= LASTING_NANOS && !reason.equals(toldOutside)) {
             toldOutside = reason;
-            LOG.info("{} does not serve: {}", status.id(), reason);
+            LOG.info("{} is not ready: {}", status.id(), reason);
         }
     }
 
-    /** The others log that they did not hear this node; this tells why. */
+    /** Logs a pause of this process, which explains why the other members report it as unresponsive. */
     private void pause(String self, long now) {
         if (looked && now - lookedAt >= LASTING_NANOS) {
             LOG.warn(
-                    "{} stood still for {} s: its process or machine was suspended, or had no processor time",
+                    "{} stalled for {} s: its process or machine was suspended, or had no processor time",
                     self,
                     TimeUnit.NANOSECONDS.toSeconds(now - lookedAt));
         }
@@ -142,32 +145,32 @@ public final class ClusterEventLog implements AutoCloseable {
         }
     }
 
-    /** Logs nothing before the node has served for the first time. */
+    /** Logs changes of readiness, once the node has been ready for the first time. */
     private void service(NodeStatus status, long now) {
         served |= status.ready();
         if (status.ready()) {
             idleSince = null;
             if (toldIdle != null) {
-                LOG.atLevel(toldIdle).log("{} serves again", status.id());
+                LOG.atLevel(toldIdle).log("{} is ready again", status.id());
                 toldIdle = null;
             }
         } else if (served && toldIdle == null) {
             idleSince = idleSince == null ? now : idleSince;
             if (now - idleSince >= LASTING_NANOS) {
-                // For silent voters there are warnings already.
+                // Unresponsive voters have their own warnings.
                 toldIdle = Readiness.standsStill(status) || status.leaderId() != null ? Level.WARN : Level.INFO;
-                LOG.atLevel(toldIdle).log("{} does not serve: {}", status.id(), String.join("; ", status.notReady()));
+                LOG.atLevel(toldIdle).log("{} is not ready: {}", status.id(), String.join("; ", status.notReady()));
             }
         }
     }
 
-    /** Also on nodes that have room themselves: their callers are refused too. */
+    /** Also logs on nodes that have disk space themselves, because their callers are rejected too. */
     private void sends(NodeStatus status, long now) {
         if (!status.sendsRefused().isEmpty()) {
             sendsRefusedAt = now;
             if (!toldSendsRefused) {
                 toldSendsRefused = true;
-                LOG.warn("{} refuses sends, and receives go on: {}", status.id(), status.sendsRefused());
+                LOG.warn("{} refuses sends, but receives still work: {}", status.id(), status.sendsRefused());
             }
         } else if (toldSendsRefused && now - sendsRefusedAt >= LASTING_NANOS) {
             toldSendsRefused = false;
@@ -175,7 +178,7 @@ public final class ClusterEventLog implements AutoCloseable {
         }
     }
 
-    /** A voter may reach this node and not be reached itself, as when its host name is unknown here. */
+    /** Connectivity may be one-way, for example if the voter's host name does not resolve here. */
     private void voter(String self, MemberStatus member, long now) {
         String id = member.id();
         String why = trouble.apply(member.raftAddress());

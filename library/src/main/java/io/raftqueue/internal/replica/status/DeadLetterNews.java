@@ -12,21 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs on the leader when a queue has new dead letters, whatever made them: a worker anywhere, a lease that ran out, or a
- * time to live. It is one line a minute for a queue, however many there are. For one thread.
+ * Logs on the leader when a queue has new dead letters, whatever the cause: a worker on any node, an expired lease, or
+ * a TTL. Writes at most one line per minute and queue. Not thread-safe.
  */
 public final class DeadLetterNews {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterNews.class);
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** @param told how many there had been, ever, when that was logged last */
+    /**
+     * @param logged the cumulative number of dead letters at the last log line
+     */
     private record Seen(long uid, long told, long quietUntil) {}
 
     private final Map<String, Seen> seen = new HashMap<>();
     private boolean leads;
 
     public void look(NodeStatus status, List<QueueFigures> queues, long now) {
-        // A new leader does not tell of what was before it.
+        // A new leader does not report dead letters from before its term.
         boolean led = leads;
         leads = status.ready() && status.role() == Role.LEADER;
         seen.keySet().retainAll(queues.stream().map(QueueFigures::name).collect(Collectors.toSet()));

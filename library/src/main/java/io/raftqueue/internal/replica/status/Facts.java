@@ -35,7 +35,7 @@ public record Facts(
         int transfers,
         long transferBytes) {
 
-    /** Why the node with this id refuses sends while other requests go on; empty when it does not. */
+    /** Returns why the node with this id rejects sends but not other requests; empty if it accepts them. */
     public String sendsRefused(String id) {
         String where = nearlyFull.isEmpty() ? id : String.join(", ", nearlyFull);
         return storageFull ? "nearly full disks: " + where : "";

@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs when a queue begins to refuse sends because it is full, and when it has room again: two lines, however many
- * sends are refused. It goes by the figures of the queues. For one thread.
+ * Logs, based on the queue stats, when a full queue starts to reject sends and when it has capacity again: two lines,
+ * however many sends are rejected. Not thread-safe.
  */
 public final class FullQueues {
     private static final Logger LOG = LoggerFactory.getLogger(FullQueues.class);
-    /** A queue may stay at its limit, with room for one message now and then: that is not told each time. */
+    /** Debounces reports: a queue may hover at its limit, accepting a message now and then. */
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private record Seen(long uid, long refused, long refusedAt, boolean told) {}
@@ -25,7 +25,7 @@ public final class FullQueues {
     private boolean follows;
 
     public void look(NodeStatus status, List<QueueFigures> queues, long now) {
-        // A node that catches up reads of old refusals.
+        // A node that is catching up replays old rejections.
         boolean live = follows && status.ready();
         follows = status.ready();
         seen.keySet().retainAll(queues.stream().map(QueueFigures::name).collect(Collectors.toSet()));
@@ -45,7 +45,7 @@ public final class FullQueues {
                         queue.load());
             } else if (told && !queue.full() && now - refusedAt >= QUIET_NANOS) {
                 told = false;
-                LOG.warn("queue {} has room again: {}", queue.name(), queue.load());
+                LOG.warn("queue {} has capacity again: {}", queue.name(), queue.load());
             }
             seen.put(queue.name(), new Seen(queue.uid(), queue.refused(), refusedAt, told));
         }

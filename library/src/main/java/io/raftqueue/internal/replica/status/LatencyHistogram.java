@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The durations of an operation. Those of the last one or two minutes are counted by powers of two with eight steps
- * each, those since the start by fixed bounds, for monitoring. One thread records at a time, any may read.
+ * A latency histogram. The last one to two minutes are counted in buckets of eight steps per power of two; the totals
+ * since the start use fixed bounds, for monitoring. One thread records at a time, and any thread may read.
  */
 public final class LatencyHistogram {
     private static final int STEPS = 8;
@@ -43,7 +43,7 @@ public final class LatencyHistogram {
     /** 0 while no operation runs. */
     private volatile long begunAt;
 
-    /** An operation begins. Until it ends, {@link #runningMillis} says how long it has taken. */
+    /** Marks the start of an operation. Until it ends, {@link #runningMillis} reports its duration. */
     public void begin(long now) {
         begunAt = now == 0 ? 1 : now;
     }
@@ -96,10 +96,7 @@ public final class LatencyHistogram {
         return new Histogram(Collections.unmodifiableSortedMap(atMost), count, nanosSinceStart.get() / 1e9);
     }
 
-    /**
-     * The milliseconds that the given share of the recent operations did not exceed, within 12 %; NaN when there
-     * were none.
-     */
+    /** Returns the given quantile of the recent durations in milliseconds, within 12 %, or NaN if there were none. */
     double millis(double share, long now) {
         long[] counts = new long[BUCKETS];
         long total = 0;

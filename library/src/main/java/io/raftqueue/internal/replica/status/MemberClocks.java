@@ -16,35 +16,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs which member has a wrong wall clock, and when all agree again. Each message has the time of its send by the
- * clock of the member that sent it, so nothing more is sent between members for this. A message that had to wait looks
- * like one of a clock that is behind: therefore the message that waited least counts, of two stretches of time.
+ * Logs which member has a skewed wall clock, and when all agree again. Each message carries its send time by the
+ * sender's clock, so this needs no extra traffic. A delayed message looks like a clock that is behind, so the least
+ * delayed message of two time windows is used.
  */
 public final class MemberClocks {
     private static final Logger LOG = LoggerFactory.getLogger(MemberClocks.class);
     private static final long STRETCH_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long WRONG_MILLIS = 5_000;
-    /** Less than {@link #WRONG_MILLIS}, so that a clock near that limit is not told again and again. */
+    /** Less than {@link #SKEWED_MILLIS}, for hysteresis. */
     private static final long RIGHT_MILLIS = 2_000;
 
     private static final long SET_MILLIS = 1_000;
 
-    /** How far a wall clock is ahead of this machine's monotonic one, in milliseconds, by the messages of a stretch. */
+    /**
+     * How far a wall clock is ahead of this machine's monotonic clock, in milliseconds, by the messages of one window.
+     */
     private record Stretch(long begin, long ahead) {}
 
-    /** Two stretches of each member, the newer one first. */
+    /** Two windows for each member, the newer one first. */
     @GuardedBy("this")
     private final Map<String, List<Stretch>> heard = new HashMap<>();
 
-    /** How far this node's wall clock was ahead of its monotonic one when {@link #heard} began. */
+    /**
+     * How far this node's wall clock was ahead of its monotonic clock when {@link #windowsByMember} was last cleared.
+     */
     @GuardedBy("this")
     private long ownThen;
 
-    /** Members whose clocks were told to be wrong. */
+    /** The members whose clocks were logged as skewed. */
     @GuardedBy("this")
     private Set<String> told = Set.of();
 
-    /** Another member sent a message at this time by its clock. It arrived now. */
+    /** Records a message that has just arrived, with its send time by the sender's clock. */
     public synchronized void sent(String member, long sentAtMillis, long now) {
         long ahead = sentAtMillis - TimeUnit.NANOSECONDS.toMillis(now);
         heard.merge(member, List.of(new Stretch(now, ahead)), (stretches, one) -> {
@@ -61,13 +65,15 @@ public final class MemberClocks {
         lines(status, wallMillis - TimeUnit.NANOSECONDS.toMillis(now)).forEach(LOG::warn);
     }
 
-    /** @param own how far this node's wall clock is ahead of its monotonic one */
+    /**
+     * @param localOffset how far this node's wall clock is ahead of its monotonic clock
+     */
     private synchronized List<String> lines(NodeStatus status, long own) {
         Set<String> members = status.members().stream().map(MemberStatus::id).collect(Collectors.toSet());
         heard.keySet().retainAll(members);
         if (Math.abs(own - ownThen) > SET_MILLIS) {
             ownThen = own;
-            heard.clear(); // the clock was set, or the machine slept, and its monotonic clock with it
+            heard.clear(); // the clock was stepped, or the machine was suspended along with its monotonic clock
         }
         Map<String, Long> clocks = new TreeMap<>();
         heard.forEach((member, stretches) -> {

@@ -109,7 +109,7 @@ final class NodeMetrics {
         put(figures, NodeFigure.TRANSFERS, f.transfers());
         put(figures, NodeFigure.TRANSFER_BYTES, f.transferBytes());
         put(figures, NodeFigure.LOG_BYTES, storage.logBytes());
-        // A snapshot may have come since these facts were read.
+        // A snapshot may have been taken since this view was published.
         put(figures, NodeFigure.LOG_ENTRIES, Math.max(0, f.lastIndex() - storage.snapshotIndex()));
         put(figures, NodeFigure.SNAPSHOT_INDEX, storage.snapshotIndex());
         put(figures, NodeFigure.DISK_FREE_BYTES, disk.usableBytes());

@@ -38,7 +38,7 @@ public final class PublishedStatus {
         this.facts = source.facts(source.nanoTime());
     }
 
-    /** Publishes new facts if there is news, or they are due, and returns whether it did. On the raft thread. */
+    /** Publishes a new view if it has changed or is due, and returns whether it did. Called on the Raft thread. */
     public boolean post(long now, boolean news) {
         readiness.tick(now);
         if (!news && now - postedAt < POST_NANOS) {
@@ -51,7 +51,7 @@ public final class PublishedStatus {
         return true;
     }
 
-    /** What the raft thread published last. */
+    /** Returns the view that the Raft thread last published. */
     public Facts facts() {
         return facts;
     }
@@ -65,7 +65,7 @@ public final class PublishedStatus {
         leaderChanges.incrementAndGet();
     }
 
-    /** How old the facts are. They get old when the raft thread is blocked, usually by the disk. */
+    /** Returns the age of the view. It grows while the Raft thread is blocked, usually on the disk. */
     private long ageMillis(long now) {
         return posted ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(now - postedAt)) : 0;
     }
@@ -101,7 +101,7 @@ public final class PublishedStatus {
         return leader(f, outdated(f, source.nanoTime())) != null;
     }
 
-    /** For callers who waited in vain: the status, and what keeps this node out of its cluster. */
+    /** Describes this node for timeout messages: its status, and why it is not in its cluster, if so. */
     public String situation() {
         Facts f = facts;
         String outside = f.removed() ? "removed from its cluster: ask another node" : f.refusal();

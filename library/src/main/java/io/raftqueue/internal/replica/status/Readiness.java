@@ -13,9 +13,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this member can serve, and so whether the next one may be stopped. Its own view is not enough: a member that
- * hears its leader may reach nobody, and one that has applied all it knows may know little. So it makes a read once a
- * second, as its callers do. An answer shows that it reached the leader and has applied what was committed then.
+ * Decides whether this member is ready, and so whether a rolling restart may proceed. Local knowledge is not enough: a
+ * member that receives heartbeats may be unable to send, and one that has applied all it knows may be far behind. So it
+ * probes with a linearizable read once a second. Success shows that it reached the leader and has applied what was
+ * committed then.
  */
 final class Readiness {
     /** How long the leader or the disk may be silent before this node counts as not ready. */
@@ -33,7 +34,7 @@ final class Readiness {
         this.source = source;
     }
 
-    /** On the raft thread. A leader needs no read: it knows whether a majority follows it. */
+    /** Called on the Raft thread. A leader needs no probe, because it knows whether a majority follows it. */
     void tick(long now) {
         boolean open = question != null && !question.isDone();
         if (!source.followsLeader() || open || (question != null && now - askedAt < ASK_NANOS)) {
@@ -54,23 +55,23 @@ final class Readiness {
         return answered && now - answeredAt <= TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
     }
 
-    /** Whether the node waits for its disk, or for processor time. */
+    /** Whether the node is stalled on its disk or starved of CPU. */
     static boolean standsStill(NodeStatus status) {
         return Stream.of(NodeFigure.STATUS_AGE_MILLIS, NodeFigure.FSYNC_RUNNING_MILLIS)
                 .anyMatch(figure -> status.figures().getOrDefault(figure.key(), 0.0) > PATIENCE_MILLIS);
     }
 
-    /** Why it cannot serve; null when it can. */
+    /** Returns why the node is not ready, or null if it is. */
     @Nullable
     String obstacle(Facts f, long now) {
         long fsyncMillis = source.fsyncLatency().runningMillis(now);
         if (fsyncMillis > PATIENCE_MILLIS) {
-            return "the disk does not answer: an fsync has taken " + TimeText.about(fsyncMillis) + " so far";
+            return "the disk is not responding: an fsync has taken " + TimeText.about(fsyncMillis) + " so far";
         }
         long stallMillis = source.ongoingStallMillis(now);
         if (stallMillis > 0) {
-            return "stands still for " + TimeText.about(stallMillis)
-                    + ": the disk does not answer, or the machine has no time for it";
+            return "stalled for " + TimeText.about(stallMillis)
+                    + ": the disk is not responding, or the machine is overloaded";
         }
         String outside = outside(f);
         if (outside != null) {
@@ -90,7 +91,7 @@ final class Readiness {
             return "the leader is silent for " + TimeText.about(f.leaderSilentMillis());
         }
         if (f.full()) {
-            return "the disk is full: make room on it, the log takes nothing more since entry " + f.appliedIndex();
+            return "the disk is full: free some space on it, the log cannot append after entry " + f.appliedIndex();
         }
         if (answeredLately(now)) {
             return null;
@@ -103,7 +104,10 @@ final class Readiness {
                 : "the leader is heard, but answers no question of this node: it is not reached at its address";
     }
 
-    /** A member that is reached may be healthy, and this node cut off: then there is nothing to start. */
+    /**
+     * Lists the unresponsive voters. One that accepts connections may be healthy while this node is cut off, and then
+     * needs no restart.
+     */
     private String silentVoters(Facts f) {
         String silent = f.members().stream()
                 .filter(member -> member.voter() && !member.reachable())
@@ -136,7 +140,7 @@ final class Readiness {
                 : null;
     }
 
-    /** Why it is no voter of a cluster; null when it is. */
+    /** Returns why this node is not a voter of a cluster, or null if it is. */
     private @Nullable String outside(Facts f) {
         UUID self = source.self().incarnation();
         if (f.configuration() == null) {

@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica.status;
 import io.raftqueue.internal.queue.QueueState;
 import java.util.concurrent.TimeUnit;
 
-/** Hashes the replicated state now and then, so that people can compare members. Owned by the raft thread. */
+/** Hashes the replicated state periodically, so that operators can compare members. Owned by the Raft thread. */
 final class StateHashes {
     /** The shortest time between two hashes of the state: their cost grows with the number of queues. */
     private static final long HASH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -13,7 +13,7 @@ final class StateHashes {
      */
     private static final long HASH_SHARE = 100;
 
-    /** Another thread hashes a state with more messages and keys than this, which takes more than about 10 ms. */
+    /** A state with more messages and keys than this takes over about 10 ms to hash, so another thread hashes it. */
     private static final long MANY = 20_000;
 
     /** The hash of the state after this entry. */

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** What the status of a node is made from. Any thread may call a method, unless it says otherwise. */
+/** The inputs of a node's status. Methods are thread-safe unless documented otherwise. */
 public interface StatusSource {
     /** The log and the disk that holds it. */
     record Storage(long snapshotIndex, long snapshotTerm, long logBytes, DiskFigures disk) {}

@@ -2,11 +2,11 @@
  * What a node reports about itself: status, readiness, metrics and log lines for operators. This package knows its
  * replica only as a {@code StatusSource}.
  *
- * <p>The raft thread publishes {@code Facts} through {@code PublishedStatus}, which adds {@code Readiness},
- * {@code NodeMetrics} and {@code StateHashes}. {@code ClusterEventLog}, {@code MemberClocks}, {@code FullQueues} and
- * {@code DeadLetterNews} log what changes.
+ * <p>The Raft thread publishes a {@code ReplicaView} through {@code PublishedStatus}, which adds {@code Readiness},
+ * {@code NodeMetrics} and {@code StateHashes}. {@code ClusterEventLog}, {@code ClockSkewMonitor},
+ * {@code FullQueueMonitor} and {@code DeadLetterMonitor} log changes.
  *
- * <p>Invariant: reading the status never waits for the raft thread, so a stalled node can still report its stall.
+ * <p>Invariant: reading the status never waits for the Raft thread, so a stalled node can still report its stall.
  */
 @NullMarked
 package io.raftqueue.internal.replica.status;

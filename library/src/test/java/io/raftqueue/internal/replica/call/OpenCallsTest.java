@@ -44,7 +44,7 @@ class OpenCallsTest {
         calls.tick(DEADLINE, () -> "the state");
         assertThat(failure(change))
                 .isInstanceOf(NoLeaderException.class)
-                .hasMessageStartingWith("not applied: node01 did not come to this request within 1s");
+                .hasMessageStartingWith("not applied: node01 did not get to this request within 1s");
         assertThat(change.enqueue()).isFalse();
         assertThat(late).isEmpty();
     }
