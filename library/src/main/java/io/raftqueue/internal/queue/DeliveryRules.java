@@ -46,7 +46,7 @@ final class DeliveryRules {
      * @param index the index of the entry
      * @param time the cluster time of the entry
      * @param node the member that proposed the batch
-     * @param deadLetterCount supplies the number of dead letters in all queues
+     * @param deadLetters supplies the number of dead letters in all queues
      */
     DeliveryRules(long index, long time, UUID node, LongSupplier uids, ChangeRuns runs, LongSupplier dead, int most) {
         this.index = index;

@@ -9,7 +9,7 @@
  *     effect; {@code CommandCodec}: a batch of commands as one Raft entry; {@code EncodedMessages}: the messages of a
  *     large command.
  * <li>{@code Queues}: applies a batch, command by command; {@code Session}: deduplicates batches.
- * <li>{@code QueueData}: one queue. Most messages are stored as a {@code MessageIdRange} of ids, with totals per
+ * <li>{@code QueueData}: one queue. Most messages are stored as a {@code MessageIdRange}, with totals per
  *     {@code BacklogBucket} in {@code Backlog} and expiry times in {@code ExpiryIndex}. Every other message has a
  *     {@code TrackedMessage} in {@code TrackedMessages}. {@code Counters} holds the cumulative counts.
  * <li>{@code DeliveryRules}: leases, acks, nacks, and the expiry of leases and delays; {@code Group}: delivers the
