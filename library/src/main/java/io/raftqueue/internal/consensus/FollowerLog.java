@@ -84,9 +84,9 @@ final class FollowerLog {
         if ((own != -1 && own != term) || term > latest) {
             throw new IllegalStateException("the leader's entry " + index + " is of term " + term
                     + ", but the one here is committed and of term " + (own == -1 ? latest : own)
-                    + ": the others were put back to older copies"
+                    + ": the other members were restored from older copies"
                     + " of their directories, which lack entries that this one has. Keep a copy of this directory, and"
-                    + " start this server with an empty one to let it take part again");
+                    + " start this server with an empty one so that it can rejoin");
         }
     }
 

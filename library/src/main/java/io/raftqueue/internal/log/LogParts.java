@@ -184,7 +184,7 @@ final class LogParts {
         long committed = mark.committed();
         if (index <= committed) {
             throw new IllegalStateException("entries " + index + " to " + committed + " in " + disk.path()
-                    + " are committed, but the leader has others: the others were put back to older copies of their"
+                    + " are committed, but the leader has others: the others were restored from older copies of their"
                     + " directories, which lack what was acknowledged since. Nothing was changed here. To get it back,"
                     + " restore again with this directory, see \"Restore after a disaster\" in server-launcher/docs/disaster-recovery.md. To go"
                     + " on without it, keep a copy of this directory, and start this server with an empty one");

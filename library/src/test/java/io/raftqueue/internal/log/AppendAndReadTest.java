@@ -188,7 +188,7 @@ class AppendAndReadTest {
         try (LogFixture again = LogFixture.open(disk.killed())) {
             assertThatThrownBy(() -> again.log.truncateFrom(6))
                     .hasMessageContaining("entries 6 to 7 in /simulated are committed")
-                    .hasMessageContaining("put back to older copies");
+                    .hasMessageContaining("restored from older copies");
             assertThat(again.log.lastIndex()).isEqualTo(9);
             again.log.truncateFrom(8);
             assertThat(again.log.lastIndex()).isEqualTo(7);

@@ -43,7 +43,7 @@ class LateSurvivorStoriesTest {
         story.nodes.start(survivor);
         story.passes(30);
 
-        assertThat(story.nodes.stops).singleElement().asString().contains("put back to older copies");
+        assertThat(story.nodes.stops).singleElement().asString().contains("restored from older copies");
     }
 
     /** What happened anew has the same terms as what it replaced: the clocks of the machines cannot tell the two apart. */
@@ -80,6 +80,6 @@ class LateSurvivorStoriesTest {
         story.nodes.start(survivor);
         story.passes(30);
 
-        assertThat(story.nodes.stops).singleElement().asString().contains("put back to older copies");
+        assertThat(story.nodes.stops).singleElement().asString().contains("restored from older copies");
     }
 }

@@ -28,7 +28,7 @@ final class OperatorAdvice {
     /** Only where older copies were put back may a member have to stop: it still holds more than they do. */
     private void heedLastWords(SimulatedMember m) {
         String why = nodes.stops.get(nodes.stops.size() - 1);
-        if (why.contains("put back to older copies") && why.contains("start this server with an empty one")) {
+        if (why.contains("restored from older copies") && why.contains("start this server with an empty one")) {
             hands.startEmpty(m);
         } else {
             nodes.wrong(NodeSchedule.STOPPED + why);

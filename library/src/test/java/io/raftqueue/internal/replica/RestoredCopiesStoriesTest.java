@@ -98,7 +98,7 @@ class RestoredCopiesStoriesTest {
             cluster.start(survivor);
             await().atMost(PATIENCE).until(() -> cluster.node(survivor).status().failed());
             assertThat(cluster.node(survivor).status().lastError())
-                    .contains("put back to older copies")
+                    .contains("restored from older copies")
                     .contains("start this server with an empty one");
             cluster.queue(cluster.awaitLeader()).send("the others go on");
         }
