@@ -1,7 +1,7 @@
 package io.raftqueue;
 
 /**
- * Processes several messages of a {@link Worker} at once, such as in one database transaction: see
+ * Processes several messages at once for a {@link Worker}, for example in one database transaction. See
  * {@link RaftQueue#subscribe(WorkerOptions, int, java.time.Duration, BatchHandler)}.
  *
  * @param <T> the payload type
@@ -9,14 +9,15 @@ package io.raftqueue;
 @FunctionalInterface
 public interface BatchHandler<T> {
     /**
-     * Processes messages. When this method returns, those that it did not settle are acknowledged in one step. When it throws,
-     * or returns with the interrupt flag of its thread set, each of them has failed, as by {@link Delivery#nack()}. What
-     * {@link Handler#handle} says of crashes, threads and closing holds for each message.
+     * Processes a batch. When this method returns, all deliveries that it did not settle are acknowledged atomically.
+     * If it throws, or returns with the thread's interrupt flag set, each of them fails as if by
+     * {@link Delivery#nack()}. The rules of {@link Handler#handle} for crashes, threads and shutdown apply to each
+     * message.
      *
-     * <p>A message whose next failure would make it a dead letter comes alone. So one bad message makes no dead letters of
-     * those that were with it.
+     * <p>A message on its last delivery attempt is passed in a batch of its own, so that a poison message does not
+     * cause the rest of its batch to be dead-lettered.
      *
-     * @param messages at least one, in the queue's order; at most one of each group
+     * @param messages at least one message, in queue order, and at most one per group
      */
     void handle(Deliveries<T> messages) throws Exception;
 }

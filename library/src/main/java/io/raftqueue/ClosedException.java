@@ -1,15 +1,15 @@
 package io.raftqueue;
 
-/** Nothing was applied: the queue or its node is closed. */
+/** Thrown when the queue or its node is closed. The call was not applied. */
 public final class ClosedException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public ClosedException(String message) {
         super(Retry.NOT_APPLIED, message, null);
     }
 
-    /** With the text for people, and what led to it. */
+    /** Creates an exception with the given detail message and cause. */
     public ClosedException(String message, Throwable cause) {
         super(Retry.NOT_APPLIED, message, cause);
     }

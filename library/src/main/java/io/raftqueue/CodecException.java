@@ -4,8 +4,8 @@ import io.raftqueue.codec.EncodedMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A payload could not be encoded, and nothing was sent; or a message could not be decoded, and {@link #undecoded()} has
- * it.
+ * Thrown when a payload cannot be encoded, in which case nothing was sent, or when a message cannot be decoded, in
+ * which case {@link #undecoded()} returns it.
  */
 public final class CodecException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
@@ -17,7 +17,9 @@ public final class CodecException extends RaftQueueException {
         this.undecoded = undecoded;
     }
 
-    /** The message that could not be decoded, with id, content type and bytes; null when encoding failed. */
+    /**
+     * Returns the message that could not be decoded, with its id, content type and bytes, or null if encoding failed.
+     */
     public @Nullable EncodedMessage undecoded() {
         return undecoded;
     }

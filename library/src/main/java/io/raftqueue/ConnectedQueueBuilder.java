@@ -8,8 +8,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one queue of a cluster for a program that is no member of it, with a {@link RaftQueueClient} of its own: closing the queue
- * closes the client. The setters are those of {@link RaftQueueClientBuilder}.
+ * Builds a single queue for a client application, which is not a cluster member. The queue owns its
+ * {@link RaftQueueClient}: closing the queue closes the client. The setters behave like those of
+ * {@link RaftQueueClientBuilder}.
  *
  * @param <T> the payload type
  */
@@ -28,7 +29,7 @@ public final class ConnectedQueueBuilder<T> {
         return this;
     }
 
-    /** The name of the queue; {@code default} unless set. */
+    /** Sets the queue name. Defaults to {@code default}. */
     public ConnectedQueueBuilder<T> queue(String name) {
         this.queue = SetterChecks.once("queue", this.queue, name);
         return this;

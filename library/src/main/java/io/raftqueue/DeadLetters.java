@@ -3,45 +3,49 @@ package io.raftqueue;
 import java.util.List;
 
 /**
- * The dead letters of one queue: messages that failed too often, were rejected, or expired while
- * {@link QueueSettings#keepExpired()} was true. They stay in their queue under their ids, and nobody receives them
- * until they are requeued. Threading and failures are those of {@link RaftQueue}.
+ * The dead-letter queue (DLQ) of a queue: messages that exceeded the delivery limit, were rejected, or expired while
+ * {@link QueueSettings#keepExpired()} was true. Dead letters stay in their queue and keep their ids, but are not
+ * delivered until they are requeued. Threading and exceptions are as described in {@link RaftQueue}.
  *
  * @param <T> the payload type
  */
 public interface DeadLetters<T> {
-    /** The number of dead letters in the whole cluster at a moment during the call. */
+    /**
+     * Returns the number of dead letters. The read is linearizable: the value was current at some point during the
+     * call.
+     */
     long size();
 
-    /** Up to {@code limit} dead letters in the order of their ids, with their errors. */
+    /** Returns up to {@code limit} dead letters in id order, with their errors. */
     List<MessageStatus<T>> browse(int limit);
 
     /**
-     * Makes a dead letter ready again, in its old place. Its deliveries are counted from 0, and the time to live of its
-     * queue starts again.
+     * Requeues (redrives) a dead letter at its original position. Its delivery count is reset to 0, and the queue's
+     * time to live starts again.
      *
-     * @return false when there is no dead letter with this id
+     * @return false if there is no dead letter with this id
      */
     boolean requeue(long id);
 
     /**
-     * As {@link #requeue(long)}, for the first {@code max}. If it fails, some may have been requeued.
+     * Requeues the first {@code max} dead letters; see {@link #requeue(long)}. Not atomic: if the call fails, some may
+     * have been requeued.
      *
-     * @return how many there were
+     * @return the number of requeued messages
      */
     int requeueFirst(int max);
 
     /**
-     * Removes a dead letter for good.
+     * Permanently deletes a dead letter.
      *
-     * @return false when there is no dead letter with this id
+     * @return false if there is no dead letter with this id
      */
     boolean delete(long id);
 
     /**
-     * Removes all dead letters for good. If it fails, some may have been removed.
+     * Permanently deletes all dead letters. Not atomic: if the call fails, some may have been deleted.
      *
-     * @return how many there were
+     * @return the number of deleted messages
      */
     long purge();
 }

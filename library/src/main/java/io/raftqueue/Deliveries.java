@@ -3,24 +3,24 @@ package io.raftqueue;
 import java.util.List;
 
 /**
- * Messages that were leased together, in the queue's order.
+ * A batch of messages that were leased together, in queue order.
  *
  * @param <T> the payload type
  */
 public interface Deliveries<T> extends Iterable<Delivery<T>>, AutoCloseable {
-    /** All deliveries, in order; empty when no message came in time. */
+    /** Returns all deliveries in order, or an empty list if no message arrived in time. */
     List<Delivery<T>> all();
 
     /**
-     * Acknowledges, in one step, all deliveries that are not yet settled. A retry is safe.
+     * Atomically acknowledges all deliveries that are not yet settled. Safe to retry.
      *
-     * @return the stale deliveries, for which nothing was done: see {@link StaleDeliveryException}
+     * @return the stale deliveries, which were skipped; see {@link StaleDeliveryException}
      */
     List<Delivery<T>> ackAll();
 
     /**
-     * Messages that were not settled are delivered again. Those whose payload was read have failed, as by
-     * {@link Delivery#nack()}; the others are released. If no payload was read, all have failed.
+     * Returns the unsettled messages to the queue for redelivery. Those whose payload was read fail as if by
+     * {@link Delivery#nack()}, and the others are released. If no payload was read, all of them fail.
      */
     @Override
     void close();

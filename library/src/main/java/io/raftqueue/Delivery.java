@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A leased message: nobody else receives it before its lease ends. Settle it by {@link #ack}, {@link #nack},
- * {@link #release} or {@link #reject}; otherwise it is delivered again after the end of the lease.
+ * A leased message. No other consumer receives the message until the lease, also known as the visibility timeout,
+ * expires. Settle the delivery with {@link #ack}, {@link #nack}, {@link #release} or {@link #reject}; otherwise the
+ * message is redelivered when the lease expires (at-least-once delivery).
  *
  * <pre>{@code
  * try (Delivery<Order> order = orders.lease()) {
@@ -16,84 +17,98 @@ import java.util.function.Consumer;
  * } // not acknowledged: the order is delivered again
  * }</pre>
  *
- * <p>Any thread may settle it, and with the {@link #receipt()} any member. That also works after the end of the lease,
- * until the message is delivered again. A retry is safe when the answer was lost. Each settling method throws
- * {@link StaleDeliveryException}, and changes nothing, when the message was delivered again, became a dead letter or
- * was removed.
+ * <p>A delivery can be settled from any thread and, with its {@link #receipt()}, on any member. This still works after
+ * the lease has expired, until the message is redelivered. Settling is safe to retry if the response was lost. If the
+ * message was already redelivered, dead-lettered or removed, the settling methods throw {@link StaleDeliveryException}
+ * and change nothing.
  *
  * @param <T> the payload type
  */
 public interface Delivery<T> extends AutoCloseable {
-    /** The message's id in its queue. */
+    /** Returns the id of the message within its queue. */
     long id();
 
     /**
-     * The payload, decoded by the first call.
+     * Returns the payload, which is decoded on the first call.
      *
-     * @throws CodecException when it cannot be decoded; {@link #close()} then reports a failure, as after any exception
+     * @throws CodecException if it cannot be decoded; {@link #close()} then nacks the message, as after any other
+     *     exception
      */
     T payload();
 
-    /** The message with its headers; decoded like {@link #payload()}. */
+    /** Returns the message with its headers. It is decoded as by {@link #payload()}. */
     Message<T> message();
 
-    /** How often the message was delivered, this time included: 1 for the first. Released deliveries do not count. */
+    /**
+     * Returns how many times the message has been delivered, including this delivery, starting at 1. Released
+     * deliveries do not count.
+     */
     int deliveryCount();
 
-    /** Identifies this delivery on every member, for {@link RaftQueue#settleAsync}. It cannot be guessed. */
+    /**
+     * Returns the receipt handle: an unguessable token that identifies this delivery on any member, for
+     * {@link RaftQueue#settleAsync}.
+     */
     String receipt();
 
     /**
-     * For how long surely nobody else receives the message, by the clock of this JVM; zero when the lease may have
-     * ended.
+     * Returns a lower bound on the remaining lease time, measured by this JVM's clock, or zero if the lease may have
+     * expired.
      */
     Duration leaseRemaining();
 
-    /** Removes the message for good: it is processed. */
+    /** Acknowledges the message as processed, which removes it permanently. */
     void ack();
 
     /**
-     * Acknowledges the message and sends others in one step: both happen or neither. So a chain of workers neither
-     * loses nor doubles a message when one of them crashes. A retry with the same sends is safe.
+     * Atomically acknowledges the message and sends follow-up messages: both happen or neither does. A pipeline of
+     * workers therefore neither loses nor duplicates a message when a worker crashes. Safe to retry with the same
+     * sends.
      *
      * <pre>{@code delivery.ack(sends -> sends.send(invoices, invoice).send(mails, "shipped"));}</pre>
      *
      * @return the ids of the new messages, in order
-     * @throws QueueFullException when one of the queues has no room: nothing was done, and the lease goes on
-     * @throws KeyReusedException when this delivery was already acknowledged with other sends
+     * @throws QueueFullException if one of the queues is full; nothing was applied and the lease continues
+     * @throws KeyReusedException if this delivery was already acknowledged with different sends
      */
     List<Long> ack(Consumer<Sends> sends);
 
-    /** As {@link #ack()}. */
+    /** Asynchronous version of {@link #ack()}. */
     CompletableFuture<Void> ackAsync();
 
     /**
-     * Reports a failure: the message is delivered again after the queue's retry delay, which doubles with each failure,
-     * or becomes a dead letter after {@link QueueSettings#maxDeliveries()}.
+     * Reports a processing failure (negative acknowledgement). The message is redelivered with exponential backoff: the
+     * queue's retry delay doubles with each failure. After {@link QueueSettings#maxDeliveries()} failures it is
+     * dead-lettered.
      */
     void nack();
 
-    /** As {@link #nack()}, but the next delivery is after {@code delay}: 0 to 366 days. */
+    /** Like {@link #nack()}, but the message is redelivered after {@code delay} (0 to 366 days). */
     void nack(Duration delay);
 
     /**
-     * As {@link #nack()}. The message keeps the first 1,024 characters of {@code error}: see
-     * {@link MessageStatus#error()}. If the disk has no room for them, the failure counts without them.
+     * Like {@link #nack()}, and stores the first 1,024 characters of {@code error} with the message; see
+     * {@link MessageStatus#error()}. If there is no disk space for the text, the failure is recorded without it.
      */
     void nack(String error);
 
-    /** Returns a message that was not begun: it is ready again at once, and this delivery does not count. */
+    /**
+     * Releases a message whose processing has not started. It is ready again immediately, and this delivery is not
+     * counted.
+     */
     void release();
 
-    /** Lets the lease end {@code lease} from now, up to 12 h, but never earlier than it would have ended. */
+    /**
+     * Extends the lease (visibility timeout) to expire {@code lease} from now, at most 12 h. Never shortens the lease.
+     */
     void extend(Duration lease);
 
-    /** Makes the message a dead letter at once: see {@link RaftQueue#deadLetters()}. */
+    /** Dead-letters the message immediately. See {@link RaftQueue#deadLetters()}. */
     void reject(String reason);
 
     /**
-     * Calls {@link #nack()} if the message was not settled. A failure of that is logged, not thrown: the lease ends
-     * anyway.
+     * Calls {@link #nack()} unless the delivery is settled. A failure of that call is logged rather than thrown,
+     * because the lease expires anyway.
      */
     @Override
     void close();

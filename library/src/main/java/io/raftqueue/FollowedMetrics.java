@@ -9,19 +9,21 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Keeps the registry of a program equal to what a node has: see {@link Metric#follow}. */
+/** Keeps an application's metrics registry in sync with a node. See {@link Metric#follow}. */
 final class FollowedMetrics<M> implements NodeListener {
     private final RaftNode node;
     private final Function<? super Metric, ? extends M> register;
     private final Consumer<? super M> remove;
 
-    /** By their labels. Guarded by this. */
+    /** Keyed by labels. Guarded by this. */
     private final Map<List<String>, List<Registered<M>>> there = new HashMap<>();
 
     /** Guarded by this. */
     private boolean closed;
 
-    /** @param metric is kept, because the registry may refer to it weakly */
+    /**
+     * @param metric held strongly, because the registry may hold it weakly
+     */
     private record Registered<M>(Metric metric, M by) {}
 
     FollowedMetrics(RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
@@ -42,7 +44,7 @@ final class FollowedMetrics<M> implements NodeListener {
         for (List<String> labels : now) {
             if (!there.containsKey(labels)) {
                 List<Registered<M>> added = new ArrayList<>();
-                there.put(labels, added); // first: what a failure leaves half done is removed with the rest
+                there.put(labels, added); // added first, so that a partial registration is cleaned up too
                 Metric.of(node, labels).forEach(metric -> added.add(new Registered<>(metric, register.apply(metric))));
             }
         }

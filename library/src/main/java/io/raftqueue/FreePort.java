@@ -5,7 +5,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 
-/** Finds a free loopback port, because JGroups refuses port 0. */
+/** Finds a free loopback port, because JGroups does not accept port 0. */
 final class FreePort {
     private FreePort() {}
 

@@ -1,12 +1,12 @@
 package io.raftqueue;
 
 /**
- * A handler threw: see {@link WorkerOptions#onFailure}.
+ * Describes an exception thrown by a handler. See {@link WorkerOptions#onFailure}.
  *
- * @param queue the name of the queue
- * @param delivery of the message; the worker settles it
- * @param cause what the handler threw
- * @param deadLetter whether this was the last delivery, so that the message becomes a dead letter. If not, it is
- *     delivered again
+ * @param queue the queue name
+ * @param delivery the failed delivery, which the worker settles
+ * @param cause the exception that the handler threw
+ * @param deadLetter true if this was the last attempt and the message will be dead-lettered, false if it will be
+ *     redelivered
  */
 public record HandlerFailure(String queue, Delivery<?> delivery, Throwable cause, boolean deadLetter) {}

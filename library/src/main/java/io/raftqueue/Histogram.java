@@ -3,10 +3,11 @@ package io.raftqueue;
 import java.util.SortedMap;
 
 /**
- * The durations of an operation since the node was started. The numbers never fall.
+ * A cumulative latency histogram of an operation since the node started. The values never decrease.
  *
- * @param atMost for each duration in seconds, in ascending order: how many operations took at most that long
- * @param count the number of all operations
+ * @param atMost the buckets in ascending order: maps an upper bound in seconds to the number of operations that took at
+ *     most that long
+ * @param count the total number of operations
  * @param seconds the sum of their durations
  */
 public record Histogram(SortedMap<Double, Long> atMost, long count, double seconds) {}

@@ -1,7 +1,8 @@
 package io.raftqueue;
 
 /**
- * Nothing was sent: the key belongs to a message with other content, or the delivery was acknowledged with other sends.
+ * Thrown when an idempotency key was already used for a message with different content, or when a delivery was already
+ * acknowledged with different sends. Nothing was sent.
  */
 public final class KeyReusedException extends RaftQueueException {
     private static final long serialVersionUID = 1L;

@@ -4,12 +4,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of the cluster, as this node sees it.
+ * The status of a cluster member, as seen by this node.
  *
- * @param role LEADER, FOLLOWER or LEARNER; this node also knows when it is a CANDIDATE itself. While the member is not
- *     reachable, this is only what it may be
- * @param lag how many log entries the member lacks; -1 when unknown, which it is on all nodes but the leader
- * @param lastContact time since this node last received a message from the member; null if it never did
+ * @param role LEADER, FOLLOWER or LEARNER; CANDIDATE is reported only for this node itself. Unreliable while the member
+ *     is unreachable
+ * @param lag the number of log entries that the member is behind, or -1 if unknown; only the leader knows it
+ * @param lastContact the time since this node last received a message from the member, or null if it never has
  */
 public record MemberStatus(
         String id,
@@ -22,7 +22,10 @@ public record MemberStatus(
         long lag,
         @Nullable Duration lastContact) {
 
-    /** The role for people: {@code Leader}, {@code Follower}, …, or {@code Unreachable}, because then it is not known. */
+    /**
+     * Returns the role for display: {@code Leader}, {@code Follower} and so on, or {@code Unreachable}, in which case
+     * the role is unknown.
+     */
     public String title() {
         return reachable || self ? role.title() : "Unreachable";
     }

@@ -1,16 +1,16 @@
 package io.raftqueue;
 
-/** A join or removal was refused. Nothing changed. */
+/** Thrown when a membership change is rejected. Nothing was changed. */
 public final class MembershipException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** Why it was refused. */
+    /** The reason for the rejection. */
     public enum Reason {
-        /** Nothing answers at that address. */
+        /** No node responds at the given address. */
         UNREACHABLE,
         /**
-         * The id or the address is taken, the node is of another cluster, another change is running, or the cluster
-         * would lose its majority.
+         * The id or address is in use, the node belongs to another cluster, another change is in progress, or the
+         * cluster would lose its quorum.
          */
         CONFLICT,
         /** There is no such member. */
@@ -24,7 +24,7 @@ public final class MembershipException extends RaftQueueException {
         this.reason = reason;
     }
 
-    /** Why it was refused. */
+    /** Returns the reason for the rejection. */
     public Reason reason() {
         return reason;
     }

@@ -5,14 +5,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of a queue.
+ * A message with its payload and metadata.
  *
- * @param id increasing per queue, never reused
- * @param payload decoded by the queue's codec
- * @param contentType as the sender's codec or HTTP request gave it
- * @param headers as sent; a message with a group also has the header {@code :group}
- * @param sentAt wall clock of the member that took the send. It is for people: the order does not depend on it
- * @param key the key of the send, or null
+ * @param id increases within a queue and is never reused
+ * @param payload the payload, decoded by the queue's codec
+ * @param contentType the content type set by the sender's codec or HTTP request
+ * @param headers the headers as sent; a message in a group also has the header {@code :group}
+ * @param sentAt the wall-clock time on the member that accepted the send. Informational only: ordering does not depend
+ *     on it
+ * @param key the idempotency key of the send, or null
  * @param <T> the payload type
  */
 public record Message<T>(
@@ -22,7 +23,7 @@ public record Message<T>(
         Map<String, String> headers,
         Instant sentAt,
         @Nullable String key) {
-    /** The group of the message, or null. */
+    /** Returns the message group, or null if there is none. */
     public @Nullable String group() {
         return headers.get(":group");
     }

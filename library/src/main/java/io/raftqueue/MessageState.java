@@ -2,12 +2,15 @@ package io.raftqueue;
 
 /** The state of a message in its queue. */
 public enum MessageState {
-    /** The next lease, poll or take may receive it. */
+    /** Available to the next lease, poll or take. */
     READY,
-    /** A worker has it, and nobody else receives it before its lease ends. */
+    /** Leased by a consumer, and invisible to others until the lease expires. */
     LEASED,
-    /** It waits for the end of a delay: it was sent with one, or it failed. */
+    /** Waiting for a delivery delay or a retry backoff to elapse. */
     DELAYED,
-    /** It failed too often, was rejected or expired: see {@link RaftQueue#deadLetters()}. */
+    /**
+     * Dead-lettered because it exceeded the delivery limit, was rejected or expired. See
+     * {@link RaftQueue#deadLetters()}.
+     */
     DEAD
 }

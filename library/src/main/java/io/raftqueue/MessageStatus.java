@@ -4,16 +4,16 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message in a queue, with its state and the history of its deliveries.
+ * A queued message with its state and delivery history.
  *
- * @param message with payload and headers
- * @param state whether it can be received now
- * @param deliveryCount how often it was leased since it was sent or requeued; released deliveries do not count
- * @param heldBy the member that delivered it last; null if {@code deliveryCount} is 0
- * @param until when its lease or delay ends, by the wall clock of this member; null if it has neither
- * @param error the error that its last worker gave, or else why it became a dead letter; null if there is none, or if
- *     it was requeued since
- * @param reason why it became a dead letter; null if it is none
+ * @param message the message, with payload and headers
+ * @param state the current state
+ * @param deliveryCount how many times it was leased since it was sent or requeued; released deliveries do not count
+ * @param heldBy the member that delivered it last, or null if {@code deliveryCount} is 0
+ * @param until when its lease or delay expires, by this member's wall clock, or null if it has neither
+ * @param error the error reported by its last consumer, or else why it was dead-lettered; null if there is none or the
+ *     message has since been requeued
+ * @param reason why it was dead-lettered, or null if it is not a dead letter
  * @param <T> the payload type
  */
 public record MessageStatus<T>(
@@ -25,17 +25,17 @@ public record MessageStatus<T>(
         @Nullable String error,
         @Nullable Reason reason) {
 
-    /** Why a message became a dead letter. */
+    /** The reason why a message was dead-lettered. */
     public enum Reason {
-        /** It failed as often as its queue allows. A lease that ended without an answer is a failure too. */
+        /** It reached the queue's delivery limit. An expired lease also counts as a failure. */
         FAILED,
         /** A worker rejected it. */
         REJECTED,
-        /** Its time to live ended. */
+        /** Its time to live (TTL) expired. */
         EXPIRED
     }
 
-    /** For a message that is no dead letter. */
+    /** Creates the status of a message that is not a dead letter. */
     public MessageStatus(
             Message<T> message,
             MessageState state,

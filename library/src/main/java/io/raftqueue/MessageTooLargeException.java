@@ -1,10 +1,10 @@
 package io.raftqueue;
 
-/** Nothing was sent: a message or a batch is larger than the builder of the node allows. */
+/** Thrown when a message or batch exceeds the size limit configured on the node's builder. Nothing was sent. */
 public final class MessageTooLargeException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public MessageTooLargeException(String message) {
         super(Retry.USELESS, message, null);
     }

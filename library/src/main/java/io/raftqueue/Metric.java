@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A number of a node, of one of its members or of a queue, as {@code GET /metrics} shows it. {@link #follow} gives them all to
- * the metrics library of a program, such as Micrometer. May be used by any thread.
+ * A gauge or counter of a node, member or queue, as exposed by {@code GET /metrics}. Use {@link #follow} to register
+ * all metrics with a metrics library such as Micrometer. Thread-safe.
  */
 public final class Metric {
     private static final List<Kind<NodeStatus>> OF_A_NODE = ofANode();
@@ -21,79 +21,81 @@ public final class Metric {
             new Kind<>(
                     "raftqueue_member_reachable",
                     false,
-                    "1 when this node hears the member: at 0, start it, or look at the network between the two",
+                    "1 if this node can reach the member: at 0, start the member or check the network "
+                            + "between them",
                     member -> member.reachable() || member.self() ? 1 : 0),
             new Kind<>(
                     "raftqueue_member_lag",
                     false,
-                    "Log entries that the member lacks, known on the leader only: if it grows, the member does not keep up",
+                    "Log entries that the member is behind, known only on the leader: if it grows, the "
+                            + "member cannot keep up",
                     member -> member.lag() < 0 ? Double.NaN : member.lag()));
 
     private static final List<Kind<QueueStats>> OF_A_QUEUE = List.of(
-            queue(
-                    "depth",
-                    "Messages that can be received now: if it grows, receivers are too slow or gone",
-                    QueueStats::depth),
+            queue("depth", "Ready messages: if it grows, consumers are too slow or not running", QueueStats::depth),
             queue(
                     "blocked",
-                    "Those of the depth that wait for another message of their group: a receiver gets none of them now",
+                    "Ready messages that wait for an earlier message of their group: they are included in"
+                            + " the depth but cannot be delivered yet",
                     QueueStats::blocked),
             queue(
                     "leased",
-                    "Messages that workers have now: at 100000 no more are leased, and workers wait",
+                    "Messages currently leased: at 100000 no more are leased, and consumers wait",
                     QueueStats::leased),
             queue(
                     "delayed",
-                    "Messages that wait for the end of a delay: they were sent with one, or a worker failed",
+                    "Delayed messages: they were sent with a delay or are in retry backoff",
                     QueueStats::delayed),
             queue(
                     "dead",
-                    "Dead letters: GET /queues/NAME/messages?state=dead shows why; requeue or delete them",
+                    "Dead letters: GET /queues/NAME/messages?state=dead shows the reasons; requeue or " + "delete them",
                     QueueStats::dead),
             queue(
                     "bytes",
-                    "Payload bytes of all messages but the dead letters: at maxBytes of the queue, sends are refused",
+                    "Payload bytes of all messages except dead letters: sends are rejected at the queue's"
+                            + " maxBytes",
                     QueueStats::bytes),
             queue(
                     "in_flight",
-                    "Messages that this node has removed and not yet passed to a caller: slow clients raise it",
+                    "Messages that this node has removed but not yet passed to a caller: slow clients " + "raise it",
                     QueueStats::inFlight),
             queue(
                     "oldest_age_millis",
-                    "Milliseconds since the next message was sent, by this machine's clock: if it grows, nobody receives",
+                    "Age of the next message in milliseconds, by this machine's clock: if it grows, no "
+                            + "consumer is receiving",
                     QueueStats::oldestAgeMillis),
-            queue("sent_total", "Messages accepted: its growth is the rate of sends", QueueStats::sent),
+            queue("sent_total", "Messages accepted: its rate is the send throughput", QueueStats::sent),
             queue(
                     "taken_total",
-                    "Messages removed by receives without a lease: those that were put back count too",
-                    queue -> queue.taken() + queue.putBack()), // a counter must not fall
+                    "Messages removed by receives without a lease: includes those that were returned to " + "the queue",
+                    queue -> queue.taken() + queue.putBack()), // a counter must not decrease
             queue(
                     "put_back_total",
-                    "Messages put back because their receiver had gone: if it grows fast, clients give up too early",
+                    "Messages returned to the queue because their receiver was gone: if it grows fast, "
+                            + "clients time out too early",
                     QueueStats::putBack),
             queue(
                     "acknowledged_total",
-                    "Messages that workers acknowledged: its growth is the rate of their work",
+                    "Messages acknowledged: its rate is the processing throughput",
                     QueueStats::acked),
             queue(
                     "redelivered_total",
-                    "Leases of messages that were leased before: if it grows fast, workers fail, die or take too long",
+                    "Redeliveries of leased messages: if it grows fast, workers are failing, crashing or "
+                            + "exceeding their leases",
                     QueueStats::redelivered),
             queue(
                     "dead_lettered_total",
-                    "How often a message became a dead letter: it failed too often, was rejected, or expired",
+                    "Messages dead-lettered: they reached the delivery limit, were rejected or expired",
                     QueueStats::setAside),
             queue(
                     "expired_total",
-                    "Messages dropped at the end of their time to live: receivers were too slow for them",
+                    "Messages dropped because their time to live expired: consumers were too slow",
                     QueueStats::expired),
-            queue(
-                    "purged_total",
-                    "Messages removed by hand: by a purge of the queue, or one by one",
-                    QueueStats::purged),
+            queue("purged_total", "Messages removed manually: by a purge or by id", QueueStats::purged),
             queue(
                     "refused_total",
-                    "Messages refused because the queue was full: receive more, or raise its maxMessages or maxBytes",
+                    "Messages rejected because the queue was full: add consumers, or raise its "
+                            + "maxMessages or maxBytes",
                     QueueStats::refused));
 
     private final Kind<?> kind;
@@ -101,12 +103,14 @@ public final class Metric {
     private final DoubleSupplier value;
 
     /**
-     * What metrics of one name have in common.
+     * The definition shared by all metrics with the same name.
      *
-     * @param value NaN where it is not known
+     * @param value returns NaN if the value is unknown
      */
     private record Kind<S>(String name, boolean counter, String description, ToDoubleFunction<S> value) {
-        /** @param source null when what the metric is about is gone */
+        /**
+         * @param source returns null if the queue or member no longer exists
+         */
         Metric of(Supplier<? extends @Nullable S> source, List<String> labels) {
             return new Metric(this, labels, () -> {
                 S now = source.get();
@@ -133,36 +137,40 @@ public final class Metric {
         Stream<Kind<NodeStatus>> state = Stream.of(
                 node(
                         "ready",
-                        "1 when this node can serve: at 0, its /readyz says why",
+                        "1 if this node is ready to serve requests: at 0, its /readyz gives the reason",
                         status -> status.ready() ? 1 : 0),
                 node(
                         "failed",
-                        "1 when this node stopped for good: its log says why; cure that, and start it again",
+                        "1 if this node stopped after a fatal error: check its log, fix the cause and " + "restart it",
                         status -> status.failed() ? 1 : 0),
                 node(
                         "leader",
-                        "1 on the node that leads: if no node shows it, requests wait, and members must come back",
+                        "1 on the leader: if no node reports 1, requests wait until enough members are " + "back up",
                         status -> status.role() == Role.LEADER ? 1 : 0),
-                node("term", "Number of the current Raft term: it grows with every election", NodeStatus::term),
+                node("term", "Current Raft term: it increases with every election", NodeStatus::term),
                 node(
                         "commit_index",
-                        "Last log entry that this node knows to be on a majority of the disks: it grows while the queue works",
+                        "Last log entry that this node knows to be stored on a majority: it increases "
+                                + "while the cluster makes progress",
                         NodeStatus::commitIndex),
                 node(
                         "applied_index",
-                        "Last log entry in this node's queues: if it falls behind raftqueue_commit_index, the node is too slow",
+                        "Last log entry applied to this node's queues: if it falls behind "
+                                + "raftqueue_commit_index, the node is too slow",
                         NodeStatus::appliedIndex),
                 node(
                         "last_log_index",
-                        "Last entry in this node's log: if it runs ahead of raftqueue_commit_index, no majority answers",
+                        "Last entry in this node's log: if it runs ahead of raftqueue_commit_index, no "
+                                + "majority is responding",
                         NodeStatus::lastLogIndex),
                 node(
                         "members",
-                        "Nodes in the cluster: those that still catch up have no vote, and count here too",
+                        "Nodes in the cluster: includes learners, which are catching up and have no vote",
                         status -> status.members().size()),
                 node(
                         "clock_seconds",
-                        "This machine's clock, in seconds since 1970: correct it if it differs from that of the other nodes",
+                        "This machine's clock, in seconds since 1970: correct it if it differs from the "
+                                + "other nodes' clocks",
                         status -> System.currentTimeMillis() / 1000.0));
         Stream<Kind<NodeStatus>> figures = Stream.of(NodeFigure.values())
                 .map(figure -> node(
@@ -172,7 +180,7 @@ public final class Metric {
         return Stream.concat(state, figures).toList();
     }
 
-    /** The metrics of these figures, whose values stay as they are. Those of one name follow each other. */
+    /** Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. */
     public static List<Metric> of(NodeStatus status, List<QueueStats> queues) {
         List<Metric> all = new ArrayList<>();
         OF_A_NODE.forEach(kind -> all.add(kind.of(() -> status, List.of())));
@@ -183,7 +191,7 @@ public final class Metric {
         return all;
     }
 
-    /** The metrics that have these labels on this node, with the values of the moment in which they are read. */
+    /** Returns the node's live metrics that have the given labels. */
     static Stream<Metric> of(RaftNode node, List<String> labels) {
         if (labels.isEmpty()) {
             return OF_A_NODE.stream().map(kind -> kind.of(node::status, labels));
@@ -204,13 +212,13 @@ public final class Metric {
     }
 
     /**
-     * Registers all metrics of a node, also those of queues and members that come later, and removes those of queues and
-     * members that go. Each metric stays reachable until then, so a registry may refer to it weakly.
+     * Registers all metrics of a node and keeps the registry in sync as queues and members are added and removed. Each
+     * metric is strongly reachable until it is removed, so the registry may hold it weakly.
      *
-     * @param register makes what the program's metrics library knows the metric by. Called in this method, and later on a
-     *     thread of the node
-     * @param remove gets that back when the queue or member has gone
-     * @return removes all of them. Call it when the registry outlives the node
+     * @param register registers a metric and returns the registry's handle for it. Called during this method, and later
+     *     on one of the node's threads
+     * @param remove receives that handle when the queue or member is removed
+     * @return an action that unregisters all metrics. Run it if the registry outlives the node
      */
     public static <M> Runnable follow(
             RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
@@ -220,27 +228,30 @@ public final class Metric {
         return followed::close;
     }
 
-    /** Such as {@code raftqueue_queue_depth}. */
+    /** Returns the metric name, such as {@code raftqueue_queue_depth}. */
     public String name() {
         return kind.name();
     }
 
-    /** What it is, and what a high value means or asks for. */
+    /** Returns the help text: what is measured, and how to interpret a high value. */
     public String description() {
         return kind.description();
     }
 
-    /** Whether it only grows. Its {@link #name} then ends in {@code _total}. */
+    /** Returns whether this is a counter rather than a gauge. A counter's {@link #name} ends in {@code _total}. */
     public boolean counter() {
         return kind.counter();
     }
 
-    /** Name and value of its label, such as {@code queue} and {@code orders}; empty for a metric of the node itself. */
+    /**
+     * Returns the label's name and value, such as {@code queue} and {@code orders}, or an empty array for a node
+     * metric.
+     */
     public String[] labels() {
         return labels.toArray(String[]::new);
     }
 
-    /** The value now, or NaN where it is not known. Asks no other node and never blocks. */
+    /** Returns the current value, or NaN if it is unknown. Reads local state only and never blocks. */
     public double value() {
         return value.getAsDouble();
     }

@@ -17,12 +17,12 @@ package io.raftqueue;
 public final class NoLeaderException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public NoLeaderException(String message) {
         super(Retry.NOT_APPLIED, message, null);
     }
 
-    /** With the text for people, and what led to it. */
+    /** Creates an exception with the given detail message and cause. */
     public NoLeaderException(String message, Throwable cause) {
         super(Retry.NOT_APPLIED, message, cause);
     }

@@ -11,82 +11,87 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of a stopped node, or a copy of it: for the night when a majority of the nodes is lost for good.
+ * The data directory of a stopped node, or a copy of it. Used for disaster recovery when a majority of the nodes is
+ * permanently lost.
  *
  * <pre>{@code
  * NodeDirectory survivor = NodeDirectory.at(Path.of("data/node01"));
  * survivor.recover(found -> true); // then start the node as always
  * }</pre>
  *
- * <p>Of several survivors, choose the one with the highest {@link Contents#lastTerm}, then the highest
- * {@link Contents#lastIndex}: it has all that any of them has committed. Only one can go on.
+ * <p>If several nodes survive, choose the one with the highest {@link Contents#lastTerm}, then the highest
+ * {@link Contents#lastIndex}: it has every entry that any of them committed. Recover only one node.
  *
- * <p>All methods refuse the directory of a running node. A refusal is an {@link IllegalStateException} that says what to do;
- * nothing was changed then, and the call can be repeated. Not thread-safe.
+ * <p>All methods fail if the directory belongs to a running node. A failed precondition throws an
+ * {@link IllegalStateException} whose message gives the remedy; nothing was changed, and the call can be retried. Not
+ * thread-safe.
  */
 public interface NodeDirectory {
-    /** The directory at this path. It is read by the other methods. */
+    /** Returns a handle on the directory at this path, without reading it. */
     static NodeDirectory at(Path directory) {
         return new StoppedNode(directory);
     }
 
-    /** The certificate of the node, if its cluster uses TLS between nodes: {@link #recover} speaks to the others with it. */
+    /**
+     * Sets the node's certificate, which {@link #recover} needs to contact the other members if the cluster uses TLS.
+     */
     NodeDirectory tls(Tls tls);
 
     /**
-     * The Raft address at which the others reach this machine, {@code host:port}. Needed only if it is not the one that the node
-     * had.
+     * Sets the Raft address ({@code host:port}) at which the other members reach this machine. Needed only if it
+     * differs from the node's previous address.
      */
     NodeDirectory raftAddress(String hostAndPort);
 
-    /** What the directory has. This takes as long as a start of the node, and changes nothing. */
+    /** Returns a summary of the directory. Read-only; takes as long as starting the node. */
     Contents contents();
 
     /**
-     * Lets the node go on without the others. At its next start, with its usual command line or options, it is the only member
-     * of a new cluster with all that this directory has: messages, delays, dead letters, keys and settings. Ids of new messages
-     * go on far above all that were ever given out. Older receipts are not valid any more: those messages come again when
-     * their leases end. What only the others had is lost.
+     * Forces a new single-node cluster from this directory. On its next start, with its usual command line or options,
+     * the node is the only member of a new cluster with all the data in this directory: messages, delays, dead letters,
+     * idempotency keys and settings. New message ids start far above any that were issued before. Old receipts become
+     * invalid, and their messages are redelivered when the leases expire. Data that only the other members had is lost.
      *
-     * <p>The others join again with empty directories. Those with their old ones are turned away.
+     * <p>The other members must rejoin with empty directories. A node that still has its old directory is rejected.
      *
-     * <p>First asks the other members, for some seconds, and refuses if a majority is there. A crash leaves the node in its old
-     * cluster or in the new one.
+     * <p>This method first probes the other members for a few seconds, and fails if a majority is alive. It is
+     * crash-safe: the node ends up in either the old cluster or the new one.
      *
-     * @param sure asked last, with the others' answers; false leaves everything as it is
-     * @return what {@code sure} said
-     * @throws InterruptedException if the thread was interrupted; then nothing was changed
+     * @param sure the final confirmation, called with the probe results; returning false leaves everything unchanged
+     * @return the result of {@code sure}
+     * @throws InterruptedException if the thread was interrupted; nothing was changed
      */
     boolean recover(Predicate<Contents> sure) throws InterruptedException;
 
     /**
-     * Makes this directory, which must be new or empty, out of a backup that {@link RaftNode#backup} wrote. The node that starts
-     * with it is the only member of a new cluster, as after {@link #recover}; it takes the id that it is given at its first start.
+     * Restores a backup written by {@link RaftNode#backup} into this directory, which must be new or empty. A node
+     * started on it is the only member of a new cluster, as after {@link #recover}, and adopts the id that it is given
+     * on its first start.
      *
-     * @param backup is read to its end, and not closed
-     * @throws IOException if it cannot be read, or is no whole backup; then the directory has nothing of it
+     * @param backup read to the end, but not closed
+     * @throws IOException if the backup is unreadable or incomplete; nothing of it is left in the directory
      */
     void restore(InputStream backup) throws IOException;
 
     /**
-     * Reads the messages, queue by queue, in the order of their ids, and changes nothing. Needs the memory of a node, however
-     * many messages there are. Of a damaged directory it reads what it can.
+     * Reads the messages queue by queue, in id order, without changing anything. Uses as much memory as a node,
+     * regardless of the number of messages. If the directory is corrupt, it reads as much as it can.
      *
-     * @param queues which queues
-     * @param each gets every message that could be read
-     * @return what could not be read, for people; empty if that is nothing
+     * @param queues selects the queues by name
+     * @param each receives every readable message
+     * @return human-readable descriptions of what could not be read; empty if everything was read
      */
     List<String> messages(Predicate<String> queues, Consumer<Stored> each);
 
     /**
-     * What a directory has.
+     * A summary of a data directory.
      *
-     * @param id the name of the node
-     * @param cluster the first characters of the cluster's id, as {@code queue status} shows it
-     * @param lastTerm the term of its last log entry
-     * @param lastIndex the index of its last log entry
-     * @param messages in all queues, in any state
-     * @param others the other members, as this directory knows them
+     * @param id the node id
+     * @param cluster the prefix of the cluster id, as shown by {@code queue status}
+     * @param lastTerm the term of the last log entry
+     * @param lastIndex the index of the last log entry
+     * @param messages the number of messages in all queues, in any state
+     * @param others the other members recorded in this directory
      */
     record Contents(String id, String cluster, long lastTerm, long lastIndex, long messages, List<OtherMember> others) {
         /** Copies the list. */
@@ -98,20 +103,20 @@ public interface NodeDirectory {
     /**
      * Another member of the cluster.
      *
-     * @param id its name
-     * @param raftAddress where it was
-     * @param answer what was found there, for people; null if nobody answered, or was asked
+     * @param id its node id
+     * @param raftAddress its last known Raft address
+     * @param answer a human-readable probe result, or null if the member did not respond or was not probed
      */
     record OtherMember(
             String id, String raftAddress, @Nullable String answer) {}
 
     /**
-     * A message in the directory.
+     * A message stored in the directory.
      *
-     * @param queue its queue
-     * @param status with payload, headers and the history of its deliveries
-     * @param remaining how long its delay or lease would still last; null if it has neither
-     * @param timeToLive how long it may still live; null for ever
+     * @param queue the queue name
+     * @param status the payload, headers and delivery history
+     * @param remaining the remaining time of its delay or lease, or null if it has neither
+     * @param timeToLive its remaining time to live, or null if it never expires
      */
     record Stored(
             String queue,

@@ -1,17 +1,18 @@
 package io.raftqueue;
 
 /**
- * Nothing was applied: the node stopped for good, after an I/O error or because of a damaged log. The cause says which.
+ * Thrown when the node has stopped after a fatal error: an I/O error or a corrupt log, as given by the cause. The call
+ * was not applied.
  */
 public final class NodeFailedException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public NodeFailedException(String message) {
         super(Retry.NOT_APPLIED, message, null);
     }
 
-    /** With the text for people, and what led to it. */
+    /** Creates an exception with the given detail message and cause. */
     public NodeFailedException(String message, Throwable cause) {
         super(Retry.NOT_APPLIED, message, cause);
     }

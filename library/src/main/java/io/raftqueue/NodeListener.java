@@ -4,28 +4,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the events of a node, in order. Each listener has a thread of its own, so a slow one delays only its own
- * events. Exceptions of a listener are logged and ignored.
+ * Receives a node's events, in order. Each listener runs on a dedicated thread, so a slow listener delays only its own
+ * events. Exceptions thrown by a listener are logged and ignored.
  */
 public interface NodeListener {
-    /** This node's role changed. */
+    /** Called when this node's role changes. */
     default void roleChanged(Role from, Role to, long term) {}
 
-    /** This node learnt of another leader, or knows of none now: then {@code leaderId} is null. */
+    /** Called when the known leader changes. {@code leaderId} is null if no leader is known. */
     default void leaderChanged(@Nullable String leaderId, long term) {}
 
-    /** Members were added, removed or changed. The same change may be told again once it holds for good. */
+    /**
+     * Called when members are added, removed or changed. The same change may be reported again when it is committed.
+     */
     default void membersChanged(List<MemberStatus> members) {}
 
-    /** Queues were created or deleted: see {@link RaftNode#queues()}. */
+    /** Called when queues are created or deleted. See {@link RaftNode#queues()}. */
     default void queuesChanged() {}
 
-    /** A send was refused because this queue is at its limit. Called at most once a second for each queue. */
+    /** Called when a send is rejected because the queue is full, at most once per second and queue. */
     default void queueFull(String queue) {}
 
-    /** The disk is nearly full, or has room again: {@code what} says which, for people. */
+    /**
+     * Called when the disk becomes nearly full or has free space again. {@code what} is a human-readable description.
+     */
     default void diskTrouble(String what) {}
 
-    /** The node stopped for good, and its calls fail: close it. */
+    /** Called when the node stops after a fatal error. All calls to the node now fail, and it should be closed. */
     default void failed(Throwable cause) {}
 }

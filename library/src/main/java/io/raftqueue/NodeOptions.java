@@ -6,24 +6,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a node. {@link RaftNodeBuilder} makes them, with the defaults and the checks.
+ * The configuration of a node. {@link RaftNodeBuilder} creates it, applying defaults and validation.
  *
- * @param id unique name of the node; empty, with {@link Begin.Restart} only, for the one in its directory
- * @param directory where the node keeps its data; one process at a time can use it
- * @param begin how a node with an empty directory starts
- * @param raftAddress host:port at which the other members reach this node; empty, with {@link Begin.Restart} only, for
- *     the one in its directory
- * @param bindAddress host:port to listen on; null for {@code raftAddress}
- * @param httpAddress where this node serves HTTP, for the other members; empty when it does not
- * @param deadline how long a call waits for the cluster, unless it has its own deadline
- * @param maxMessageBytes largest payload of one message, in bytes
- * @param maxBatchBytes largest sum of the payloads of one {@code sendAll}, in bytes
- * @param diskWatermarkBytes sends are refused below this number of free bytes on the disk; 0 turns the check off, a
- *     negative number means the default
- * @param fsync false gives up durability: for tests only
- * @param deleteOnClose whether {@link RaftNode#close()} removes {@code directory}
- * @param listeners receive the events of the node
- * @param tls the certificates for connections between members; null for connections that anybody can make
+ * @param id the unique node id; with {@link Begin.Restart} it may be empty, to use the id stored in the directory
+ * @param directory the data directory, which only one process can use at a time
+ * @param begin the startup mode for an empty directory
+ * @param raftAddress the advertised host:port at which other members reach this node; with {@link Begin.Restart} it may
+ *     be empty, to use the address stored in the directory
+ * @param bindAddress the host:port to listen on, or null to use {@code raftAddress}
+ * @param httpAddress the HTTP address advertised to other members, or empty if the node does not serve HTTP
+ * @param deadline the default timeout of a call
+ * @param maxMessageBytes the maximum payload size of a message, in bytes
+ * @param maxBatchBytes the maximum total payload size of one {@code sendAll}, in bytes
+ * @param diskWatermarkBytes sends are rejected when the disk has fewer free bytes; 0 disables the check, and a negative
+ *     value selects the default
+ * @param fsync false disables durability; for tests only
+ * @param deleteOnClose whether {@link RaftNode#close()} deletes {@code directory}
+ * @param listeners the listeners for the node's events
+ * @param tls the certificates for connections between members, or null for unauthenticated plaintext connections
  */
 public record NodeOptions(
         String id,
@@ -46,7 +46,7 @@ public record NodeOptions(
         listeners = List.copyOf(listeners);
     }
 
-    /** Options without certificates. */
+    /** Creates options without TLS. */
     public NodeOptions(
             String id,
             Path directory,
@@ -78,7 +78,7 @@ public record NodeOptions(
                 null);
     }
 
-    /** The same options with other listeners. */
+    /** Returns a copy with the given listeners. */
     public NodeOptions withListeners(List<NodeListener> others) {
         return new NodeOptions(
                 id,
@@ -97,16 +97,19 @@ public record NodeOptions(
                 tls);
     }
 
-    /** How a node with an empty directory starts. If the directory has data, this only has to agree with it. */
+    /**
+     * The startup mode of a node with an empty directory. If the directory has data, the mode only has to be consistent
+     * with it.
+     */
     public sealed interface Begin {
-        /** Runs alone, on loopback. */
+        /** Runs as a single node, on loopback. */
         record Standalone() implements Begin {}
 
         /** Starts a new cluster, which other nodes may join. */
         record Bootstrap() implements Begin {}
 
         /**
-         * Belongs to a fixed first membership, the same on every node.
+         * Starts with a static initial membership, which is the same on every node.
          *
          * @param members each {@code id=host:port}
          */
@@ -118,16 +121,16 @@ public record NodeOptions(
         }
 
         /**
-         * Joins a cluster through one of its members, and tries until it is in.
+         * Joins a cluster through one of its members, retrying until it succeeds.
          *
-         * @param raftAddress of any member
+         * @param raftAddress the Raft address of any member
          */
         record Join(String raftAddress) implements Begin {}
 
-        /** Waits until a member adds it, by {@link RaftNode#join}. */
+        /** Waits until a member adds it with {@link RaftNode#join}. */
         record AwaitJoin() implements Begin {}
 
-        /** Starts from the data in its directory; an empty one is an error. */
+        /** Restarts from the data in its directory. An empty directory is an error. */
         record Restart() implements Begin {}
     }
 }

@@ -5,19 +5,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a node at one moment, as far as the node itself knows. Reading it asks no other node and never blocks.
+ * A point-in-time snapshot of a node's local state. Obtaining it contacts no other node and never blocks.
  *
- * @param clusterId four or more hex digits, for people; null before the node belongs to a cluster
+ * @param clusterId four or more hex digits, for display; null until the node belongs to a cluster
  * @param leaderId null while no leader is known
- * @param notReady why the node cannot serve; empty when it can
- * @param stats the answer of {@code GET /stats}: sorted keys, and strings as values
- * @param figures numbers for JMX and {@code GET /metrics}, by {@link NodeFigure#key()}
- * @param latencies durations of {@code commit}, from the submission of a batch of this node's commands to its commit,
- *     and of {@code fsync} of the log
- * @param lastError null when there was none
- * @param failed whether the node stopped for good, after an I/O error or because of a damaged log: close it
- * @param removed whether the node was removed from the cluster and can be stopped; false while the others may still
- *     need it to commit its removal
+ * @param notReady the reasons why the node cannot serve requests; empty if it is ready
+ * @param stats the response of {@code GET /stats}, with sorted keys and string values
+ * @param figures the gauges for JMX and {@code GET /metrics}, keyed by {@link NodeFigure#key()}
+ * @param latencies the histograms {@code commit} (from submitting a batch of this node's commands to its commit) and
+ *     {@code fsync} (of the log)
+ * @param lastError the most recent error, or null if there was none
+ * @param failed whether the node has stopped after an I/O error or because of a corrupt log, and should be closed
+ * @param removed whether the node was removed from the cluster and can be stopped; false while the other members may
+ *     still need it to commit its removal
  */
 public record NodeStatus(
         String id,
@@ -39,12 +39,12 @@ public record NodeStatus(
         boolean failed,
         boolean removed) {
     /**
-     * A status without latencies.
+     * Creates a status without latencies.
      *
-     * @deprecated for programs written for the first release
+     * @deprecated retained for compatibility with the first release
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // users need no annotations of Error Prone
+    @SuppressWarnings("InlineMeSuggester") // avoids a dependency on Error Prone's annotations
     public NodeStatus(
             String id,
             @Nullable String clusterId,
@@ -84,20 +84,26 @@ public record NodeStatus(
                 removed);
     }
 
-    /** Whether the node can serve now. It can while only sends are refused: see {@link #sendsRefused}. */
+    /**
+     * Returns whether the node can serve requests. A node that only rejects sends is still ready; see
+     * {@link #sendsRefused}.
+     */
     public boolean ready() {
         return notReady.isEmpty();
     }
 
     /**
-     * Why the cluster refuses sends while receives go on: the names of the members whose disks are nearly full. Empty
-     * when it accepts them.
+     * Returns the ids of the members whose nearly full disks make the cluster reject sends, or an empty string if sends
+     * are accepted. Receives are not affected.
      */
     public String sendsRefused() {
         return stats.getOrDefault("sends_refused", "");
     }
 
-    /** The members in one line, for people: {@code node01 Leader*, node02 Follower lag 0, node03 unreachable 12 s}. */
+    /**
+     * Returns a one-line summary of the members: {@code node01 Leader*, node02 Follower lag 0, node03 unreachable 12
+     * s}.
+     */
     public String summary() {
         var line = new StringBuilder();
         for (MemberStatus m : members) {

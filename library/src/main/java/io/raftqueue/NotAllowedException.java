@@ -1,13 +1,13 @@
 package io.raftqueue;
 
 /**
- * Nothing was applied: the client's token does not allow it, or is not valid. Only programs that use a
- * {@link RaftQueueClient} get this.
+ * Thrown when authentication or authorization fails: the client's token is invalid or lacks the permission. The call
+ * was not applied. Only a {@link RaftQueueClient} throws this exception.
  */
 public final class NotAllowedException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public NotAllowedException(String message) {
         super(Retry.USELESS, message, null);
     }

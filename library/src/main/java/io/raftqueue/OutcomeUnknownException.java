@@ -1,15 +1,17 @@
 package io.raftqueue;
 
-/** No answer came before the deadline: the request may have been applied, or may still be. */
+/**
+ * Thrown when a call times out without a response. The request may have been applied, or may still be applied later.
+ */
 public final class OutcomeUnknownException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public OutcomeUnknownException(String message) {
         super(Retry.MAY_HAVE_BEEN_APPLIED, message, null);
     }
 
-    /** With the text for people, and what led to it. */
+    /** Creates an exception with the given detail message and cause. */
     public OutcomeUnknownException(String message, Throwable cause) {
         super(Retry.MAY_HAVE_BEEN_APPLIED, message, cause);
     }

@@ -1,18 +1,19 @@
 package io.raftqueue;
 
 /**
- * Nothing was applied: too many requests wait on this node, or the cluster has as many keys, delayed messages or dead
- * letters as it can. Wait before a retry, or ask another node.
+ * Thrown as backpressure when too many requests are pending on this node, or when the cluster has reached its limit of
+ * idempotency keys, delayed messages or dead letters. The call was not applied. Retry with backoff, or use another
+ * node.
  */
 public final class OverloadedException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public OverloadedException(String message) {
         super(Retry.NOT_APPLIED, message, null);
     }
 
-    /** With the text for people, and what led to it. */
+    /** Creates an exception with the given detail message and cause. */
     public OverloadedException(String message, Throwable cause) {
         super(Retry.NOT_APPLIED, message, cause);
     }

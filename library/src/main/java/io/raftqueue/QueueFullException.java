@@ -1,15 +1,18 @@
 package io.raftqueue;
 
-/** Nothing was stored: the queue is at its limit of messages or bytes, or the cluster is at its limit of queues. */
+/**
+ * Thrown when the queue has reached its message or byte limit, or the cluster has reached its queue limit. Nothing was
+ * stored.
+ */
 public final class QueueFullException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public QueueFullException(String message) {
         super(Retry.NOT_APPLIED, message, null);
     }
 
-    /** With the text for people, and what led to it. */
+    /** Creates an exception with the given detail message and cause. */
     public QueueFullException(String message, Throwable cause) {
         super(Retry.NOT_APPLIED, message, cause);
     }

@@ -33,10 +33,10 @@ public interface QueueProvider extends AutoCloseable {
     }
 
     /**
-     * Returns the stats of all visible queues, sorted by name. A node answers from its local state and never blocks. A
-     * client asks a server.
+     * Returns the stats of all visible queues, sorted by name. A node reads its local state and never blocks. A client
+     * queries a server.
      *
-     * @throws NoLeaderException on a client, if no server answers before the timeout
+     * @throws NoLeaderException on a client, if no server responds before the timeout
      */
     List<QueueStats> queues();
 

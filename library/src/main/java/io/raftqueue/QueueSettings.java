@@ -6,25 +6,27 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * The settings of a queue. They are replicated, so they hold on all members.
+ * The settings of a queue. They are replicated and apply on all members.
  *
- * @param maxMessages when this number of messages is ready, leased or delayed, sends fail with
- *     {@link QueueFullException}; 0 means no limit
- * @param maxBytes the same for the bytes of their payloads: exact while up to 65,536 messages wait, and 131,072 in other
- *     queues with this limit; nearly so when more do; 0 means no limit
- * @param maxDeliveries a message that failed so often becomes a dead letter; a lease that ended without an answer is a
- *     failure; 0 means never, and 1,000,000 is the most
- * @param lease how long a worker has a message for itself, unless the call gives another time; 1 s to 12 h
- * @param retryDelay how long a message waits after its first failure, doubled by each further one; 0 to 366 days. After
- *     a lease that ended without an answer it does not wait
- * @param maxRetryDelay the longest such wait; 0 to 366 days
- * @param delay how long a new message waits before it can be received, unless it is in a group; 0 to 366 days
- * @param timeToLive how long after its send a new message expires, unless it is leased then; longer than the delay, up
- *     to 366 days, zero for never. It may expire late, by up to a hundredth of this time
- * @param keepExpired whether an expired message becomes a dead letter; otherwise it is dropped
- * @param deduplicationWindow how long the key of a send is known, also one sent before the change; 0 to
- *     7 days
- * @param paused whether nothing can be received or leased; sends go on
+ * @param maxMessages the maximum number of ready, leased and delayed messages, beyond which sends fail with
+ *     {@link QueueFullException}; 0 for no limit
+ * @param maxBytes the same limit for their total payload size; 0 for no limit. It is exact for up to 65,536 waiting
+ *     messages, with up to 131,072 in other queues that have this limit, and approximate beyond that
+ * @param maxDeliveries the number of failed deliveries, including expired leases, after which a message is
+ *     dead-lettered; at most 1,000,000, or 0 for no limit
+ * @param lease the default lease duration (visibility timeout), during which only one consumer holds a message; 1 s to
+ *     12 h
+ * @param retryDelay the initial delay of the exponential backoff after a failure, doubled with each further failure; 0
+ *     to 366 days. A message whose lease expired is redelivered without backoff
+ * @param maxRetryDelay the upper bound of that backoff; 0 to 366 days
+ * @param delay the delivery delay of new messages, except those in a group; 0 to 366 days
+ * @param timeToLive the time to live (TTL) of new messages, measured from the send; a message does not expire while it
+ *     is leased. Longer than the delay and at most 366 days, or zero for no expiry. Expiry may be late by up to 1% of
+ *     this time
+ * @param keepExpired whether expired messages are dead-lettered instead of dropped
+ * @param deduplicationWindow how long idempotency keys are remembered; 0 to 7 days. A change also applies to keys sent
+ *     before it
+ * @param paused whether receives and leases are suspended; sends are still accepted
  */
 public record QueueSettings(
         long maxMessages,
@@ -38,21 +40,23 @@ public record QueueSettings(
         boolean keepExpired,
         Duration deduplicationWindow,
         boolean paused) {
-    /** That of settings which name the limits only: it is told by this very object. */
+    /** Sentinel, compared by identity, that marks settings which specify only the limits. */
     private static final Duration UNNAMED_LEASE = Duration.ofSeconds(30);
 
     /** The settings of a new queue. */
     public static final QueueSettings DEFAULTS = new QueueSettings(0, 0, Duration.ofSeconds(30));
 
     /**
-     * No limits.
+     * Settings without limits.
      *
-     * @deprecated {@link #DEFAULTS} has none
+     * @deprecated use {@link #DEFAULTS}, which has no limits either
      */
     @Deprecated
     public static final QueueSettings UNLIMITED = new QueueSettings(0, 0);
 
-    /** @throws IllegalArgumentException when a value is out of its range */
+    /**
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public QueueSettings {
         if (maxMessages < 0 || maxBytes < 0) {
             throw new IllegalArgumentException("maxMessages is " + maxMessages + " and maxBytes is " + maxBytes
@@ -68,8 +72,8 @@ public record QueueSettings(
     }
 
     /**
-     * These limits, and defaults for the rest; 0 means no limit. {@link RaftNode#configureQueue(String, QueueSettings)}
-     * changes only the limits then.
+     * Creates settings with the given limits (0 for no limit) and defaults for the rest. When they are passed to
+     * {@link RaftNode#configureQueue(String, QueueSettings)}, only the limits change.
      */
     public QueueSettings(long maxMessages, long maxBytes) {
         this(maxMessages, maxBytes, UNNAMED_LEASE);
@@ -90,64 +94,64 @@ public record QueueSettings(
                 false);
     }
 
-    /** What a queue with the settings {@code now} has after it was given these. */
-    @SuppressWarnings("ReferenceEquality") // only the constructor for limits uses this object
+    /** Returns the result of applying these settings to a queue that has the {@code current} settings. */
+    @SuppressWarnings("ReferenceEquality") // only the two-limit constructor uses the sentinel
     QueueSettings replacing(QueueSettings now) {
         boolean namesLimitsOnly = lease == UNNAMED_LEASE && equals(new QueueSettings(maxMessages, maxBytes));
         return namesLimitsOnly ? now.maxMessages(maxMessages).maxBytes(maxBytes) : this;
     }
 
-    /** These settings with another limit on messages. */
+    /** Returns a copy with the given message limit. */
     public QueueSettings maxMessages(long limit) {
         return with(copy -> copy.maxMessages = limit);
     }
 
-    /** These settings with another limit on payload bytes. */
+    /** Returns a copy with the given limit on payload bytes. */
     public QueueSettings maxBytes(long limit) {
         return with(copy -> copy.maxBytes = limit);
     }
 
-    /** These settings with another limit on deliveries. */
+    /** Returns a copy with the given delivery limit. */
     public QueueSettings maxDeliveries(int limit) {
         return with(copy -> copy.maxDeliveries = limit);
     }
 
-    /** These settings with another lease. */
+    /** Returns a copy with the given lease duration (visibility timeout). */
     public QueueSettings lease(Duration time) {
         return with(copy -> copy.lease = time);
     }
 
-    /** These settings with another first delay after a failure. */
+    /** Returns a copy with the given initial retry backoff. */
     public QueueSettings retryDelay(Duration time) {
         return with(copy -> copy.retryDelay = time);
     }
 
-    /** These settings with another longest delay after a failure. */
+    /** Returns a copy with the given maximum retry backoff. */
     public QueueSettings maxRetryDelay(Duration time) {
         return with(copy -> copy.maxRetryDelay = time);
     }
 
-    /** These settings with another delay of new messages. */
+    /** Returns a copy with the given delivery delay for new messages. */
     public QueueSettings delay(Duration time) {
         return with(copy -> copy.delay = time);
     }
 
-    /** These settings with another time to live. */
+    /** Returns a copy with the given time to live (TTL). */
     public QueueSettings timeToLive(Duration time) {
         return with(copy -> copy.timeToLive = time);
     }
 
-    /** These settings with expired messages kept or dropped. */
+    /** Returns a copy that dead-letters (true) or drops (false) expired messages. */
     public QueueSettings keepExpired(boolean keep) {
         return with(copy -> copy.keepExpired = keep);
     }
 
-    /** These settings with another window for keys. */
+    /** Returns a copy with the given deduplication window for idempotency keys. */
     public QueueSettings deduplicationWindow(Duration time) {
         return with(copy -> copy.deduplicationWindow = time);
     }
 
-    /** These settings with deliveries paused or not. */
+    /** Returns a copy with deliveries paused or resumed. */
     public QueueSettings paused(boolean pause) {
         return with(copy -> copy.paused = pause);
     }
@@ -158,7 +162,7 @@ public record QueueSettings(
         return copy.settings();
     }
 
-    /** A copy in which one setting can be changed. */
+    /** A mutable copy, used to change one setting. */
     private final class Copy {
         private long maxMessages = QueueSettings.this.maxMessages;
         private long maxBytes = QueueSettings.this.maxBytes;

@@ -1,29 +1,29 @@
 package io.raftqueue;
 
 /**
- * The figures of a queue, as this node knows them. Counters begin when the queue is created. All members that have
- * applied the same entries have the same counters.
+ * The statistics of a queue, as known to this node. Counters start when the queue is created, and are identical on all
+ * members that have applied the same log entries.
  *
- * @param name of the queue
- * @param depth ready messages, including those that wait for another one of their group
- * @param blocked those of the ready messages that wait for another one of their group: no take or lease gets them now
- * @param leased messages that workers have now
- * @param delayed messages that wait for the end of a delay: they were sent with one, or failed
- * @param dead dead letters
- * @param bytes payload bytes of all ready, leased and delayed messages; an estimate once more than 65,536 messages have
- *     waited together, or more than 256 in a queue without {@code maxBytes}
- * @param inFlight messages that this node has removed, and neither passed to a caller nor put back yet
- * @param oldestAgeMillis age of the head in milliseconds, by wall clock; 0 when the queue is empty
- * @param sent messages accepted
- * @param taken messages removed by poll and take, without those that were put back: {@code sent = depth + leased +
- *     delayed + dead + acked + taken + purged + expired}
- * @param acked messages that workers acknowledged
- * @param redelivered how often a message was leased again
- * @param setAside how often a message became a dead letter
- * @param expired messages dropped because their time to live ended
- * @param purged messages removed by {@link RaftQueue#purge} and {@link RaftQueue#delete}
- * @param putBack how often a removed message found no receiver and was put back into its place
- * @param refused messages refused because the queue was full
+ * @param name the queue name
+ * @param depth the number of ready messages, including blocked ones
+ * @param blocked the ready messages that wait for an earlier message of their group, and cannot be taken or leased yet
+ * @param leased the messages that are currently leased
+ * @param delayed the messages that wait for a delivery delay or a retry backoff
+ * @param dead the number of dead letters
+ * @param bytes the payload bytes of all ready, leased and delayed messages; an estimate once the backlog has exceeded
+ *     65,536 messages, or 256 in a queue without {@code maxBytes}
+ * @param inFlight the messages that this node has removed but not yet passed to a caller or returned to the queue
+ * @param oldestAgeMillis the wall-clock age of the head in milliseconds, or 0 if the queue is empty
+ * @param sent the messages accepted
+ * @param taken the messages removed by poll and take, excluding those that were put back: {@code sent = depth + leased
+ *     + delayed + dead + acked + taken + purged + expired}
+ * @param acked the messages acknowledged
+ * @param redelivered the number of redeliveries
+ * @param setAside the number of times a message was dead-lettered
+ * @param expired the messages dropped because their time to live expired
+ * @param purged the messages removed by {@link RaftQueue#purge} and {@link RaftQueue#delete}
+ * @param putBack the number of times a removed message had no receiver and was returned to its position
+ * @param refused the messages rejected because the queue was full
  * @param settings the current settings
  */
 public record QueueStats(
@@ -47,12 +47,12 @@ public record QueueStats(
         long refused,
         QueueSettings settings) {
     /**
-     * Without {@code blocked}.
+     * Creates stats without {@code blocked}.
      *
-     * @deprecated give all figures
+     * @deprecated use the canonical constructor
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // users need no annotations of Error Prone
+    @SuppressWarnings("InlineMeSuggester") // avoids a dependency on Error Prone's annotations
     public QueueStats(
             String name,
             long depth,
@@ -95,12 +95,12 @@ public record QueueStats(
     }
 
     /**
-     * The figures of a queue from which nobody leases.
+     * Creates stats for a queue without leases.
      *
-     * @deprecated give all figures
+     * @deprecated use the canonical constructor
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // users need no annotations of Error Prone
+    @SuppressWarnings("InlineMeSuggester") // avoids a dependency on Error Prone's annotations
     public QueueStats(
             String name,
             long depth,

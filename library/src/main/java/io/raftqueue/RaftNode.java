@@ -11,7 +11,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a cluster: lifecycle, status, membership, and any number of named queues. One node owns one directory.
+ * An embedded cluster member, with its lifecycle, status, membership operations and any number of named queues. Each
+ * node owns one data directory.
  *
  * <pre>{@code
  * try (RaftNode node = RaftNode.builder()
@@ -23,158 +24,168 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>All methods may be called from any thread. Futures fail with {@link RaftQueueException}s, and their dependent
- * stages may wait: they never run on the node's own threads. The library never ends the JVM. After an I/O error, or
- * with a damaged log, a node stops for good: its calls fail with {@link NodeFailedException}, it is not ready, and it
- * tells JMX and its {@link NodeListener}s. Then close it.
+ * <p>Thread-safe. Futures fail with {@link RaftQueueException}s. Their dependent stages may block, because they never
+ * run on the node's internal threads.
+ *
+ * <p>The library never exits the JVM. After an I/O error or on a corrupt log, the node stops permanently: its calls
+ * fail with {@link NodeFailedException}, it is no longer ready, and it notifies JMX and its {@link NodeListener}s. It
+ * should then be closed.
  */
 public interface RaftNode extends QueueProvider, AutoCloseable {
 
-    /** A builder without any setting. */
+    /** Returns a new builder. */
     static RaftNodeBuilder builder() {
         return new RaftNodeBuilder();
     }
 
     /**
-     * For tests: one node with a temporary directory and a free loopback port. {@link #close()} removes the directory.
+     * Starts a single node for tests, with a temporary directory and a free loopback port. {@link #close()} deletes the
+     * directory.
      */
     static RaftNode temporary() {
         return RaftNodeBuilder.temporary(Path.of(System.getProperty("java.io.tmpdir")));
     }
 
-    /** The unique name of this node. */
+    /** Returns the unique id of this node. */
     String id();
 
     /**
-     * A queue of the cluster. The first send creates it if there is none.
+     * Returns a handle on a queue. The first send creates the queue if it does not exist.
      *
      * @param name {@code [A-Za-z0-9._-]{1,128}}
      */
     @Override
     <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec);
 
-    /** As {@link #queue(String, PayloadCodec)}, with JSON by Jackson as payloads. */
+    /** Like {@link #queue(String, PayloadCodec)}, with payloads encoded as JSON by Jackson. */
     @Override
     default <T> RaftQueue<T> queue(String name, Class<T> type) {
         return queue(name, PayloadCodec.json(type));
     }
 
-    /** The figures of all queues, sorted by name, as this node knows them. Never blocks. */
+    /** Returns the stats of all queues from this node's local state, sorted by name. Never blocks. */
     @Override
     List<QueueStats> queues();
 
-    /** The figures of one queue, as this node knows them, or null when there is no such queue. Never blocks. */
+    /** Returns the stats of a queue from this node's local state, or null if the queue does not exist. Never blocks. */
     @Nullable
     QueueStats queueStats(String name);
 
     /**
-     * Creates the queue if there is none, and gives it these settings on all members. If they are made of two limits, {@code
-     * new QueueSettings(1000, 0)}, it keeps its other ones. A retry is safe.
+     * Replaces a queue's settings on all members, creating the queue if necessary. Settings created from the two limits
+     * alone, such as {@code new QueueSettings(1000, 0)}, change only those limits. Safe to retry.
      */
     default CompletableFuture<Void> configureQueue(String name, QueueSettings settings) {
         return configureQueue(name, settings::replacing);
     }
 
     /**
-     * Creates the queue if there is none, and changes some of its settings on all members: {@code now ->
-     * now.maxMessages(100)}. Only changed settings are sent, so concurrent changes of other settings stay.
+     * Updates a queue's settings on all members, creating the queue if necessary: {@code now -> now.maxMessages(100)}.
+     * Only the changed settings are sent, so concurrent changes to other settings are preserved.
      */
     default CompletableFuture<Void> configureQueue(String name, UnaryOperator<QueueSettings> change) {
         throw new UnsupportedOperationException("configureQueue");
     }
 
-    /** As {@link #configureQueue(String, UnaryOperator)}, with another deadline than that of the node. */
+    /** Like {@link #configureQueue(String, UnaryOperator)}, with the given timeout instead of the node's. */
     default CompletableFuture<Void> configureQueue(
             String name, UnaryOperator<QueueSettings> change, Duration deadline) {
         throw new UnsupportedOperationException("configureQueue");
     }
 
-    /** Deletes a queue with its messages, on all members. Completes with false when there was none. */
+    /** Deletes a queue and its messages on all members. Completes with false if the queue did not exist. */
     CompletableFuture<Boolean> deleteQueue(String name);
 
-    /** As {@link #deleteQueue(String)}, with another deadline than that of the node. */
+    /** Like {@link #deleteQueue(String)}, with the given timeout instead of the node's. */
     default CompletableFuture<Boolean> deleteQueue(String name, Duration deadline) {
         throw new UnsupportedOperationException("deleteQueue");
     }
 
-    /** The state of this node and its view of the others. Asks no other node and never blocks. */
+    /** Returns this node's state and its view of the other members. Reads local state only and never blocks. */
     NodeStatus status();
 
     /**
-     * Adds the node with this id, which listens at {@code raftAddress}, to the cluster. Works on any member, and a
-     * retry is safe. The future fails with {@link MembershipException}, and nothing changed, when nothing answers there
-     * (UNREACHABLE) or when the id, the address or the cluster conflicts (CONFLICT); with
-     * {@link OutcomeUnknownException} when the leader did not answer before the deadline.
+     * Adds the node that has this id and listens at {@code raftAddress} to the cluster. Can be called on any member,
+     * and is safe to retry.
+     *
+     * <p>The future fails with {@link MembershipException}, and nothing is changed, if no node responds at that address
+     * (UNREACHABLE) or if the id, address or cluster conflicts (CONFLICT). It fails with
+     * {@link OutcomeUnknownException} if the leader does not respond before the deadline.
      */
     CompletableFuture<JoinOutcome> join(String id, String raftAddress, Duration deadline);
 
     /**
-     * Removes a member, which may be the leader. Works on any member, and a retry is safe. The future fails with
-     * {@link MembershipException}, and nothing changed, when there is no such member, or when the cluster would lose
-     * its majority and {@code force} is false; with {@link OutcomeUnknownException} when the leader did not answer
-     * before the deadline.
+     * Removes a member, which may be the leader. Can be called on any member, and is safe to retry.
+     *
+     * <p>The future fails with {@link MembershipException}, and nothing is changed, if the member is unknown, or if the
+     * cluster would lose its quorum and {@code force} is false. It fails with {@link OutcomeUnknownException} if the
+     * leader does not respond before the deadline.
      */
     CompletableFuture<Void> remove(String id, boolean force, Duration deadline);
 
     /**
-     * Hands leadership over to this member, as before maintenance of the leader. Requests wait meanwhile, mostly for some
-     * milliseconds. A retry is safe, and does nothing when the member leads. The future fails with {@link MembershipException},
-     * and nothing changed, when this node does not lead, or the member is unknown, has no vote or is not reached; with
-     * {@link OutcomeUnknownException} when the member does not lead before the deadline.
+     * Transfers leadership to the given member, for example before maintenance on the leader. Requests wait during the
+     * transfer, typically for a few milliseconds. Safe to retry, and does nothing if the member is already the leader.
+     *
+     * <p>The future fails with {@link MembershipException}, and nothing is changed, if this node is not the leader, or
+     * if the member is unknown, not a voter or unreachable. It fails with {@link OutcomeUnknownException} if the member
+     * has not become the leader by the deadline.
      */
     default CompletableFuture<Void> lead(String id, Duration deadline) {
         throw new UnsupportedOperationException("lead");
     }
 
-    /** Writes a snapshot on this node now, and deletes the log files that nobody needs any more. */
+    /** Takes a snapshot on this node now, and deletes the log segments that are no longer needed (log compaction). */
     CompletableFuture<Void> snapshot();
 
     /**
-     * Writes a backup of all queues, with everything that was acknowledged before this call, on whatever member. The cluster
-     * goes on meanwhile. Only a backup that this method has written to its end is whole; {@code queue restore} makes the first
-     * node of a new cluster of it.
+     * Writes an online backup of all queues. It includes every write that any member acknowledged before this call, and
+     * the cluster keeps serving requests. The backup is complete only if this method returns normally. {@code queue
+     * restore} creates the first node of a new cluster from it.
      *
-     * <p>This blocks until {@code to} has taken everything. Until then, the node keeps the messages of the backup on its disk.
-     * It neither buffers nor closes {@code to}. A retry is safe, with another stream.
+     * <p>Blocks until everything is written to {@code to}, which is neither buffered nor closed. Until then the node
+     * retains the backup's messages on disk. Safe to retry with a new stream.
      *
-     * @throws IOException that {@code to} threw
+     * @throws IOException if {@code to} throws it
      * @throws StorageFullException if this node's disk is full
-     * @throws OverloadedException if this node could not keep the messages until {@code to} had them
-     * @throws NoLeaderException if no leader answers within the deadline of the node
+     * @throws OverloadedException if this node could not retain the messages until they were written
+     * @throws NoLeaderException if no leader responds within the node's timeout
      */
     default void backup(OutputStream to) throws IOException, InterruptedException {
         throw new UnsupportedOperationException("backup");
     }
 
     /**
-     * Waits until the node can serve: there is a leader, and this member has caught up.
+     * Waits until the node is ready to serve requests: there is a leader, and this member has caught up.
      *
-     * @throws NoLeaderException with the reasons, when the node still cannot serve after {@code timeout}
+     * @throws NoLeaderException with the reasons, if the node is still not ready after {@code timeout}
      */
     @Override
     void awaitReady(Duration timeout) throws InterruptedException;
 
     /**
-     * What programs know that were written for jgroups-raft: {@code node.unwrap(RaftHandle.class)}. The handle shows the
-     * true leader, term and commit index, and has role listeners. What it does not support throws
-     * {@link UnsupportedOperationException}, with what to use instead.
+     * Returns a compatibility facade for applications written against jgroups-raft:
+     * {@code node.unwrap(RaftHandle.class)}. The handle reports the actual leader, term and commit index, and supports
+     * role listeners. Unsupported methods throw an {@link UnsupportedOperationException} that names the alternative.
      *
-     * @throws IllegalArgumentException when this node has nothing of that type
+     * @throws IllegalArgumentException if this node does not support the type
      */
     default <T> T unwrap(Class<T> type) {
         throw new UnsupportedOperationException("unwrap");
     }
 
-    /** Adds a listener for all later events. */
+    /** Adds a listener for all subsequent events. */
     void addListener(NodeListener listener);
 
     /** Removes a listener. */
     void removeListener(NodeListener listener);
 
     /**
-     * Hands over leadership if this node leads, finishes requests in flight, and releases the directory. Callers that
-     * wait for a message get {@link ClosedException}. Further calls do nothing. After its workers, it waits 30 seconds
-     * for a disk that hangs; then it returns with a warning in the log, and directory and raft port are free when the disk answers.
+     * Shuts the node down gracefully: transfers leadership if it is the leader, completes in-flight requests, and
+     * releases the directory. Callers that are waiting for a message get {@link ClosedException}. Idempotent.
+     *
+     * <p>After closing the workers, this method waits up to 30 seconds for a hung disk. It then logs a warning and
+     * returns; the directory and the Raft port are released when the disk responds.
      */
     @Override
     void close();

@@ -14,12 +14,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds and starts a {@link RaftNode}. A setter throws {@link IllegalArgumentException} for a bad value, and
- * {@link IllegalStateException} when it is called twice. Not thread-safe.
+ * Builds and starts a {@link RaftNode}. A setter throws {@link IllegalArgumentException} for an invalid value, and
+ * {@link IllegalStateException} if it is called twice. Not thread-safe.
  *
- * <p>One call says how the node begins: {@link #standalone()}, {@link #bootstrap()}, {@link #members(String...)},
- * {@link #join(String)} or {@link #awaitJoin()}. If the directory has data, the call only has to agree with it, and may
- * be left out. So the same program works at every start.
+ * <p>Choose one startup mode: {@link #standalone()}, {@link #bootstrap()}, {@link #members(String...)},
+ * {@link #join(String)} or {@link #awaitJoin()}. Once the directory has data, the mode is optional and only has to be
+ * consistent with that data, so the same code works for the first start and for restarts.
  */
 public final class RaftNodeBuilder {
     private static final int LARGEST_BATCH = 64 << 20;
@@ -42,7 +42,7 @@ public final class RaftNodeBuilder {
     private boolean deleteOnClose;
     private final List<NodeListener> listeners = new ArrayList<>();
 
-    /** How the node begins, and the call that said so, for error messages. */
+    /** The startup mode, with the builder call that selected it for error messages. */
     private record Beginning(Begin begin, String call) {
         @Override
         public String toString() {
@@ -52,33 +52,33 @@ public final class RaftNodeBuilder {
 
     RaftNodeBuilder() {}
 
-    /** The unique name of this node: 1 to 128 characters without blanks, commas or {@code =}. */
+    /** Sets the unique node id: 1 to 128 characters without whitespace, commas or {@code =}. */
     public RaftNodeBuilder id(String id) {
         this.id = SetterChecks.once("id", this.id, SetterChecks.nodeId(id));
         return this;
     }
 
-    /** Where the node keeps its data; created if missing. One process at a time can use it. */
+    /** Sets the data directory, which is created if missing. Only one process can use it at a time. */
     public RaftNodeBuilder directory(Path directory) {
         this.directory = SetterChecks.once("directory", this.directory, directory);
         return this;
     }
 
-    /** The node runs alone, on a free loopback port unless {@link #raftAddress} is set. */
+    /** Runs a single node, on a free loopback port unless {@link #raftAddress} is set. */
     public RaftNodeBuilder standalone() {
         return begin(new Begin.Standalone(), "standalone()");
     }
 
-    /** The node starts a new cluster, which other nodes may join. */
+    /** Bootstraps a new cluster, which other nodes can join. */
     public RaftNodeBuilder bootstrap() {
         return begin(new Begin.Bootstrap(), "bootstrap()");
     }
 
     /**
-     * The node belongs to a fixed first membership, given in the same way on every node. Its {@link #id} is one of
-     * them.
+     * Starts with a static initial membership, which must be the same on every node and include this node's
+     * {@link #id}.
      *
-     * @param members 1 to 7, each {@code id=host:port}
+     * @param members 1 to 7 entries of the form {@code id=host:port}
      */
     public RaftNodeBuilder members(String... members) {
         List<String> checked = SetterChecks.members(members);
@@ -86,9 +86,9 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * The node joins a cluster through any of its members, and tries until it is in.
+     * Joins a cluster through any of its members, retrying until it succeeds.
      *
-     * @param raftAddress {@code host:port} at which that member is reached by Raft, not by HTTP
+     * @param raftAddress that member's Raft address ({@code host:port}), not its HTTP address
      */
     public RaftNodeBuilder join(String raftAddress) {
         return begin(
@@ -97,8 +97,8 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * The node waits until a member adds it, by {@link RaftNode#join} or {@code POST /join}. If it was a member before it
-     * lost its data, its cluster takes it back.
+     * Waits until a member adds this node with {@link RaftNode#join} or {@code POST /join}. A former member that has
+     * lost its data is readmitted by its cluster.
      */
     public RaftNodeBuilder awaitJoin() {
         return begin(new Begin.AwaitJoin(), "awaitJoin()");
@@ -109,7 +109,10 @@ public final class RaftNodeBuilder {
         return this;
     }
 
-    /** {@code host:port} at which the other members reach this node. Its host name is looked up for each connection. */
+    /**
+     * Sets the advertised {@code host:port} at which other members reach this node. The host name is resolved for each
+     * connection.
+     */
     public RaftNodeBuilder raftAddress(String raftAddress) {
         this.raftAddress = SetterChecks.once(
                 "raftAddress",
@@ -119,7 +122,8 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * {@code host:port} to listen on, if that differs from {@link #raftAddress}; {@code :3001} means all interfaces.
+     * Sets the {@code host:port} to listen on, if it differs from {@link #raftAddress}. {@code :3001} binds all
+     * interfaces.
      */
     public RaftNodeBuilder bindAddress(String bindAddress) {
         this.bindAddress = SetterChecks.once(
@@ -130,8 +134,8 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * {@code host:port} at which this node serves HTTP, for the other members to show. Only the HTTP adapter opens that
-     * port.
+     * Sets the HTTP {@code host:port} that this node advertises to other members. The port is opened by the HTTP
+     * adapter, not by this setting.
      */
     public RaftNodeBuilder httpAddress(String httpAddress) {
         this.httpAddress = SetterChecks.once(
@@ -142,15 +146,15 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * How long each call waits for the cluster; up to 365 days, 10 s unless set. {@link RaftQueue#withTimeout} changes
-     * it.
+     * Sets how long each call waits for the cluster: at most 365 days, 10 s by default. {@link RaftQueue#withTimeout}
+     * overrides it.
      */
     public RaftNodeBuilder timeout(Duration timeout) {
         this.timeout = SetterChecks.once("timeout", this.timeout, SetterChecks.duration("timeout", timeout));
         return this;
     }
 
-    /** The largest payload of a message in bytes, up to 16 MiB; 1 MiB unless set. Set the same on every node. */
+    /** Sets the maximum payload size in bytes: at most 16 MiB, 1 MiB by default. Use the same value on every node. */
     public RaftNodeBuilder maxMessageBytes(int bytes) {
         this.maxMessageBytes = SetterChecks.once(
                 "maxMessageBytes", this.maxMessageBytes, SetterChecks.between("maxMessageBytes", 1, bytes, 16 << 20));
@@ -158,8 +162,8 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * The largest sum of the payloads of one {@code sendAll} in bytes, up to 64 MiB; 16 MiB unless set. Set the same on
-     * every node.
+     * Sets the maximum total payload size of one {@code sendAll} in bytes: at most 64 MiB, 16 MiB by default. Use the
+     * same value on every node.
      */
     public RaftNodeBuilder maxBatchBytes(int bytes) {
         this.maxBatchBytes = SetterChecks.once(
@@ -168,8 +172,8 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * Sends are refused below this number of free bytes on the disk, while takes and purges go on. 0 turns the check
-     * off. Unless set, it is 1 GiB, or 5 % of the disk if that is less.
+     * Sets the free disk space in bytes below which sends are rejected. Takes and purges continue. 0 disables the
+     * check. Defaults to 1 GiB or 5% of the disk, whichever is less.
      */
     public RaftNodeBuilder diskWatermarkBytes(long bytes) {
         if (bytes < 0) {
@@ -180,9 +184,9 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * Whether a write counts only after fsync; true unless set.
+     * Sets whether writes are fsynced before they are acknowledged. Defaults to true.
      *
-     * @param fsync false is faster, but a power cut may lose accepted messages and let a node vote twice: for tests
+     * @param fsync false is faster, but a power failure may lose accepted messages and let a node vote twice; for tests
      *     only
      */
     public RaftNodeBuilder fsync(boolean fsync) {
@@ -191,27 +195,27 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * The certificates for the connections between members: see {@link Tls#pem}. Without them, whoever reaches
-     * {@link #raftAddress} can read and change everything.
+     * Enables mutual TLS between members; see {@link Tls#pem}. Without it, anyone who can reach {@link #raftAddress}
+     * can read and modify all data.
      */
     public RaftNodeBuilder tls(Tls tls) {
         this.tls = SetterChecks.once("tls", this.tls, tls);
         return this;
     }
 
-    /** Whether the node registers MBeans ({@code io.raftqueue:type=Node,node=<id>}); true unless set. */
+    /** Sets whether the node registers MBeans ({@code io.raftqueue:type=Node,node=<id>}). Defaults to true. */
     public RaftNodeBuilder jmx(boolean jmx) {
         this.jmx = SetterChecks.once("jmx", this.jmx, jmx);
         return this;
     }
 
-    /** Carries traces along with messages; none unless set. */
+    /** Enables trace context propagation from senders to handlers. Disabled by default. */
     public RaftNodeBuilder tracing(Tracing tracing) {
         this.tracing = SetterChecks.once("tracing", this.tracing, tracing);
         return this;
     }
 
-    /** Adds a listener for all events from the start on. May be called several times. */
+    /** Adds a listener that receives all events from startup on. May be called more than once. */
     public RaftNodeBuilder listener(NodeListener listener) {
         listeners.add(listener);
         return this;
@@ -236,14 +240,14 @@ public final class RaftNodeBuilder {
     }
 
     /**
-     * Starts the node. It runs on this machine when this returns; its calls then wait for a leader, up to their
-     * deadline.
+     * Starts the node. When this method returns, the node is running but the cluster may not have a leader yet; calls
+     * wait for one, up to their timeout.
      *
-     * @throws IllegalStateException when a required setting is missing, when the directory belongs to another node or
-     *     cluster or is used by another process, when it is empty and no call says how the node begins, or when the
-     *     certificates of {@link #tls} cannot be used
-     * @throws NodeFailedException when the directory cannot be read or is damaged
-     * @throws UncheckedIOException when the directory cannot be created, or the node cannot listen on its Raft address
+     * @throws IllegalStateException if a required setting is missing, if the directory belongs to another node or
+     *     cluster or is in use by another process, if it is empty and no startup mode is set, or if the certificates of
+     *     {@link #tls} are unusable
+     * @throws NodeFailedException if the directory is unreadable or corrupt
+     * @throws UncheckedIOException if the directory cannot be created, or the node cannot bind its Raft address
      */
     public RaftNode start() {
         NodeOptions options = options();
@@ -257,7 +261,7 @@ public final class RaftNodeBuilder {
         return node;
     }
 
-    /** The options, checked against each other. */
+    /** Returns the options, after checking that they are consistent. */
     NodeOptions options() {
         if (directory == null) {
             throw new IllegalStateException(

@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Builds the queue {@code default} with a node of its own, which {@link RaftQueue#node()} returns. Closing the queue closes
- * the node.
+ * Builds the queue {@code default} on its own embedded node, which {@link RaftQueue#node()} returns. Closing the queue
+ * closes the node.
  *
- * <p>The setters are those of {@link RaftNodeBuilder}.
+ * <p>The setters behave like those of {@link RaftNodeBuilder}.
  *
  * @param <T> the payload type
  */
@@ -21,7 +21,7 @@ public final class RaftQueueBuilder<T> {
     private final PayloadCodec<T> codec;
 
     RaftQueueBuilder(PayloadCodec<T> codec) {
-        this.codec = Objects.requireNonNull(codec, "codec"); // later, a node would run that nobody can close
+        this.codec = Objects.requireNonNull(codec, "codec"); // failing later would leak a running node
     }
 
     /** See {@link RaftNodeBuilder#id}. */

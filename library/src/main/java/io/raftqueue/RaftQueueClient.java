@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The queues of a cluster for a program that is no member of it: a service that scales with its load, or a job that runs for a
- * minute. A cluster has at most seven members, and any number of clients.
+ * A client of a remote cluster, for applications that should not be members, such as autoscaled services and
+ * short-lived jobs. A cluster has at most seven members, but any number of clients.
  *
  * <pre>{@code
  * try (RaftQueueClient client = RaftQueueClient.builder()
@@ -18,50 +18,50 @@ import java.util.List;
  * }
  * }</pre>
  *
- * <p>Its queues are {@link RaftQueue}s with the promises of that interface. The client numbers its requests, and the cluster applies
- * each of them once: so a request whose answer is lost is sent again, through another node if one falls silent. Sends of one client
- * leave in the order of the calls. {@link RaftQueue#node()} has status and figures; what only a member can do there, such as
- * {@link RaftNode#join}, throws {@link UnsupportedOperationException}.
+ * <p>Its queues have all the guarantees of {@link RaftQueue}. Requests carry sequence numbers and the cluster
+ * deduplicates them, so the client retries when a response is lost, and fails over to another node when one stops
+ * responding. Sends by one client are delivered in call order. {@link RaftQueue#node()} provides status and stats;
+ * operations that need a member, such as {@link RaftNode#join}, throw {@link UnsupportedOperationException}.
  *
- * <p>Thread-safe. One client serves a whole program: it has a few connections and threads, however many callers it has. It needs no
- * JGroups on the class path.
+ * <p>Thread-safe. Share one client across the application: it uses a few connections and threads regardless of the
+ * number of callers. JGroups is not required on the class path.
  */
 public interface RaftQueueClient extends QueueProvider, AutoCloseable {
-    /** A builder, which needs to know the servers. */
+    /** Returns a new builder. The server addresses are its only required setting. */
     static RaftQueueClientBuilder builder() {
         return new RaftQueueClientBuilder();
     }
 
-    /** A queue whose payloads are JSON by Jackson. Closing it leaves the client open. */
+    /** Returns a handle on a queue whose payloads are encoded as JSON by Jackson. Closing it leaves the client open. */
     @Override
     default <T> RaftQueue<T> queue(String name, Class<T> type) {
         return queue(name, PayloadCodec.json(type));
     }
 
-    /** As {@link #queue(String, Class)}, with another codec. */
+    /** Like {@link #queue(String, Class)}, with the given codec. */
     @Override
     <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec);
 
     /**
-     * All queues that this client may browse, as they are now, sorted by name.
+     * Returns the current stats of all queues that this client may browse, sorted by name.
      *
-     * @throws NoLeaderException when no server answered before the deadline
+     * @throws NoLeaderException if no server responds before the timeout
      */
     @Override
     List<QueueStats> queues();
 
     /**
-     * Waits until the cluster serves this client.
+     * Waits until the cluster can serve this client.
      *
-     * @throws NoLeaderException with the reason, when it still does not after {@code timeout}
-     * @throws NotAllowedException when the token is not valid
+     * @throws NoLeaderException with the reason, if it still cannot after {@code timeout}
+     * @throws NotAllowedException if the token is invalid
      */
     @Override
     void awaitReady(Duration timeout) throws InterruptedException;
 
     /**
-     * Closes all its queues and workers, as {@link RaftQueue#close()} does, and finishes what was sent. Further calls do
-     * nothing.
+     * Closes all queues and workers of this client, as by {@link RaftQueue#close()}, and completes in-flight requests.
+     * Idempotent.
      */
     @Override
     void close();

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds a {@link RaftQueueClient}. A setter throws {@link IllegalArgumentException} for a bad value, and
- * {@link IllegalStateException} when it is called twice. Not thread-safe.
+ * Builds a {@link RaftQueueClient}. A setter throws {@link IllegalArgumentException} for an invalid value, and
+ * {@link IllegalStateException} if it is called twice. Not thread-safe.
  */
 public final class RaftQueueClientBuilder {
     private static final int LARGEST_BATCH = 16 << 20;
@@ -25,8 +25,8 @@ public final class RaftQueueClientBuilder {
     RaftQueueClientBuilder() {}
 
     /**
-     * The HTTP addresses of nodes of one cluster, such as {@code https://queue1:3000} or {@code localhost:3000}. One text may have
-     * several, with commas between them. One is enough, but while that node is away nothing is served; so name all.
+     * Sets the HTTP addresses of the cluster's nodes, such as {@code https://queue1:3000} or {@code localhost:3000}. An
+     * argument may be a comma-separated list. One address is enough, but list all nodes to allow failover.
      */
     public RaftQueueClientBuilder to(String... servers) {
         this.servers = SetterChecks.once("to", this.servers, ServerAddresses.parse(Arrays.asList(servers)));
@@ -34,7 +34,7 @@ public final class RaftQueueClientBuilder {
     }
 
     /**
-     * Whose certificates the servers may have; for {@code https} addresses. Unless set, those that Java trusts. See
+     * Sets the certificate authorities to trust for {@code https} addresses. Defaults to the JVM's trust store. See
      * {@link Tls#trust}.
      */
     public RaftQueueClientBuilder tls(Tls tls) {
@@ -42,24 +42,30 @@ public final class RaftQueueClientBuilder {
         return this;
     }
 
-    /** The token of this client, which the launcher's {@code queue token} makes. None unless set. */
+    /**
+     * Sets the bearer token for authentication, as created by the launcher's {@code queue token}. By default no token
+     * is sent.
+     */
     public RaftQueueClientBuilder token(String token) {
         return token(() -> token);
     }
 
-    /** As {@link #token(String)}, for tokens that change: called for each request, on several threads, and must not block. */
+    /**
+     * Like {@link #token(String)}, for rotating tokens. The supplier is called for each request, from several threads,
+     * and must not block.
+     */
     public RaftQueueClientBuilder token(Supplier<@Nullable String> token) {
         this.token = SetterChecks.once("token", this.token, token);
         return this;
     }
 
-    /** How long a call waits for the cluster, unless it has its own deadline; 10 s unless set. */
+    /** Sets the default timeout: how long a call waits for the cluster. Defaults to 10 s. */
     public RaftQueueClientBuilder timeout(Duration timeout) {
         this.timeout = SetterChecks.once("timeout", this.timeout, SetterChecks.duration("timeout", timeout));
         return this;
     }
 
-    /** The largest payload of one message; 1 MiB unless set. The nodes have a limit of their own. */
+    /** Sets the maximum payload size in bytes. Defaults to 1 MiB. The nodes also enforce their own limit. */
     public RaftQueueClientBuilder maxMessageBytes(int bytes) {
         this.maxMessageBytes = SetterChecks.once(
                 "maxMessageBytes",
@@ -75,9 +81,9 @@ public final class RaftQueueClientBuilder {
     }
 
     /**
-     * Returns the client. It connects when it is used first, so no server need be there yet.
+     * Creates the client. It connects lazily, so the servers do not have to be running yet.
      *
-     * @throws IllegalStateException when {@link #to} was not called, or the certificates of {@link #tls} cannot be used
+     * @throws IllegalStateException if {@link #to} was not called, or the certificates of {@link #tls} are unusable
      */
     public RaftQueueClient open() {
         if (servers == null) {

@@ -3,22 +3,22 @@ package io.raftqueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The superclass of all exceptions of this library. Their text says what the node knew: role, leader, members, commit
- * index, time waited.
+ * The base class of this library's exceptions. Messages include the node's state at the time: role, leader, members,
+ * commit index and time waited.
  */
 public abstract class RaftQueueException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /** Whether a retry is safe. */
     public enum Retry {
-        /** Nothing was applied, and nothing will be: retry when the cause is gone. */
+        /** The request was not applied and never will be. Retry once the cause is resolved. */
         NOT_APPLIED,
         /**
-         * The request may have been applied, or may still be: retry only with a key, or if applying it twice does no
-         * harm.
+         * The request may have been applied, or may still be. Retry only with an idempotency key, or if a duplicate is
+         * harmless.
          */
         MAY_HAVE_BEEN_APPLIED,
-        /** A retry cannot help. */
+        /** The failure is permanent: a retry cannot succeed. */
         USELESS
     }
 
@@ -29,7 +29,7 @@ public abstract class RaftQueueException extends RuntimeException {
         this.retry = retry;
     }
 
-    /** Whether a retry is safe. */
+    /** Returns whether a retry is safe. */
     public final Retry retry() {
         return retry;
     }

@@ -5,11 +5,11 @@ public enum Role {
     LEADER,
     FOLLOWER,
     CANDIDATE,
-    /** Receives the log, but has no vote: it is joining, or was replaced. */
+    /** Receives the log but does not vote, because it is joining or was replaced. */
     LEARNER,
     SHUTDOWN;
 
-    /** The name that {@code GET /stats} shows: {@code Leader}, {@code Follower}, … */
+    /** Returns the name shown by {@code GET /stats}, such as {@code Leader} or {@code Follower}. */
     public String title() {
         return name().charAt(0) + name().substring(1).toLowerCase(java.util.Locale.ROOT);
     }

@@ -8,18 +8,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a send: {@code SendOptions.none().key("order-17").group("customer-42")}.
+ * Immutable options for a send: {@code SendOptions.none().key("order-17").group("customer-42")}.
  *
- * @param key 1 to 128 printable ASCII characters, or null. Within the queue's
- *     {@link QueueSettings#deduplicationWindow()}, messages with the same key are stored once, however often you send
- *     them, and through any member
- * @param headers strings that are delivered with the message
- * @param group 1 to 128 characters, or null. Messages of a group are delivered one at a time, in order; other groups go
- *     on. After a failure, the next one waits until the failed one is processed or a dead letter
- * @param delay how long the message waits before it can be received, up to 366 days; null for the queue's setting. A
- *     message with a group cannot have one
- * @param timeToLive how long after its send the message expires, its delay included, unless it is leased then; up to
- *     366 days, zero for never, null for the queue's setting. A send is refused if it is not longer than the delay
+ * @param key the idempotency key: 1 to 128 printable ASCII characters, or null. Within the queue's
+ *     {@link QueueSettings#deduplicationWindow()}, a message with this key is stored only once, no matter how often and
+ *     through which member it is sent
+ * @param headers metadata that is delivered with the message
+ * @param group the message group: 1 to 128 characters, or null. Messages of a group are delivered one at a time and in
+ *     order, without blocking other groups. After a failure, the next message waits until the failed one is processed
+ *     or dead-lettered
+ * @param delay the delivery delay, at most 366 days, or null for the queue's setting. A message in a group cannot be
+ *     delayed
+ * @param timeToLive the time to live (TTL), measured from the send and including the delay; a message does not expire
+ *     while it is leased. At most 366 days, zero for no expiry, or null for the queue's setting. The send is rejected
+ *     unless it is longer than the delay
  */
 public record SendOptions(
         @Nullable String key,
@@ -32,7 +34,7 @@ public record SendOptions(
     /**
      * Copies the headers.
      *
-     * @throws IllegalArgumentException when a value is not allowed
+     * @throws IllegalArgumentException if a value is invalid
      */
     public SendOptions {
         if (key != null && !key.matches("[\\x20-\\x7e]{1,128}")) {
@@ -64,44 +66,44 @@ public record SendOptions(
     }
 
     /**
-     * A key and headers.
+     * Creates options with an idempotency key and headers.
      *
      * @deprecated use {@code SendOptions.none().key(…).header(…)}
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // users need no annotations of Error Prone
+    @SuppressWarnings("InlineMeSuggester") // avoids a dependency on Error Prone's annotations
     public SendOptions(@Nullable String key, Map<String, String> headers) {
         this(key, headers, null, null, null);
     }
 
-    /** No options: only the payload is sent. */
+    /** Returns empty options: only the payload is sent. */
     public static SendOptions none() {
         return NONE;
     }
 
-    /** These options with a key. */
+    /** Returns a copy with the given idempotency key. */
     public SendOptions key(String name) {
         return new SendOptions(name, headers, group, delay, timeToLive);
     }
 
-    /** These options with one more header. It replaces a header of the same name. */
+    /** Returns a copy with the given header, replacing any header of the same name. */
     public SendOptions header(String name, String value) {
         var all = new LinkedHashMap<>(headers);
         all.put(name, value);
         return new SendOptions(key, all, group, delay, timeToLive);
     }
 
-    /** These options in a group. */
+    /** Returns a copy with the given message group. */
     public SendOptions group(String name) {
         return new SendOptions(key, headers, name, delay, timeToLive);
     }
 
-    /** These options with a delay. */
+    /** Returns a copy with the given delivery delay. */
     public SendOptions delay(Duration time) {
         return new SendOptions(key, headers, group, time, timeToLive);
     }
 
-    /** These options with a time to live. */
+    /** Returns a copy with the given time to live (TTL). */
     public SendOptions timeToLive(Duration time) {
         return new SendOptions(key, headers, group, delay, time);
     }

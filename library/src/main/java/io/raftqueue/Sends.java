@@ -1,16 +1,17 @@
 package io.raftqueue;
 
 /**
- * The messages that an acknowledgement sends: see {@link Delivery#ack(java.util.function.Consumer)}. Up to 100, with 16
- * MiB together. Any thread may add one until the function that got this object returns.
+ * Collects the messages to send atomically with an acknowledgement; see
+ * {@link Delivery#ack(java.util.function.Consumer)}. Holds up to 100 messages and 16 MiB in total. Any thread may add
+ * messages until the callback that received this object returns.
  */
 public interface Sends {
-    /** Adds a message for {@code to}, a queue of the same {@link RaftNode}. */
+    /** Adds a message for {@code to}, which must be a queue of the same {@link RaftNode}. */
     <U> Sends send(RaftQueue<U> to, U payload);
 
     /**
-     * As {@link #send(RaftQueue, Object)}, with options. A key is refused: it is not needed, because an ack is applied
-     * once.
+     * Like {@link #send(RaftQueue, Object)}, with options. An idempotency key is not allowed, and is unnecessary
+     * because an ack is applied only once.
      */
     <U> Sends send(RaftQueue<U> to, U payload, SendOptions options);
 }

@@ -9,14 +9,14 @@ import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The checks of the builders' setters. Their errors say what was given, and what is allowed. */
+/** Argument validation for the builders. Errors state the given value and what is allowed. */
 final class SetterChecks {
     private static final int MOST_MEMBERS = 7;
     private static final Duration LONGEST = Duration.ofDays(365);
 
     private SetterChecks() {}
 
-    /** Returns the new value, or throws if there is an old one. */
+    /** Returns the new value, or throws if the setting is already set. */
     static <V> V once(String setting, @Nullable V old, V value) {
         if (old != null) {
             throw new IllegalStateException(setting + " was already set to " + text(old) + "; it is set once, so "

@@ -6,12 +6,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a delivery, or the extension of its lease.
+ * The outcome of a delivery, or an extension of its lease.
  *
  * @param kind what happens to the message
- * @param time how long the message waits after a {@link Kind#NACK}, or how long the lease lasts from now after an
- *     {@link Kind#EXTEND}; up to 366 days, null for the queue's settings
- * @param error the reason of a failure or rejection, or null; the message keeps its first 1,024 characters
+ * @param time the redelivery delay for {@link Kind#NACK}, or the new lease duration from now for {@link Kind#EXTEND};
+ *     at most 366 days, or null for the queue's settings
+ * @param error the reason for a failure or rejection, or null; its first 1,024 characters are stored with the message
  */
 public record Settlement(
         Kind kind, @Nullable Duration time, @Nullable String error) {
@@ -19,22 +19,22 @@ public record Settlement(
 
     /** What happens to the message. */
     public enum Kind {
-        /** It was processed, and is removed. */
+        /** Processing succeeded, and the message is removed. */
         ACK,
-        /** It failed: it is delivered again after a delay, or becomes a dead letter after too many failures. */
+        /** Processing failed. The message is redelivered after a backoff, or dead-lettered at the delivery limit. */
         NACK,
-        /** It was not begun: it is ready again at once, and this delivery does not count. */
+        /** Processing did not start. The message is ready again immediately, and this delivery is not counted. */
         RELEASE,
-        /** It becomes a dead letter at once. */
+        /** The message is dead-lettered immediately. */
         REJECT,
-        /** Its worker needs more time: the lease is extended. */
+        /** The consumer needs more time, and the lease is extended. */
         EXTEND
     }
 
     /**
-     * Shortens the error to 1,024 characters.
+     * Truncates the error to 1,024 characters.
      *
-     * @throws IllegalArgumentException when the time is negative or longer than 366 days
+     * @throws IllegalArgumentException if the time is negative or longer than 366 days
      */
     public Settlement {
         if (time != null) {
@@ -51,7 +51,7 @@ public record Settlement(
         return new Settlement(Kind.ACK, null, null);
     }
 
-    /** See {@link Kind#NACK}. The delay is that of the queue's settings, and grows with each failure. */
+    /** See {@link Kind#NACK}. Uses the queue's exponential backoff. */
     public static Settlement nack(@Nullable String error) {
         return new Settlement(Kind.NACK, null, error);
     }
@@ -71,7 +71,7 @@ public record Settlement(
         return new Settlement(Kind.REJECT, null, reason);
     }
 
-    /** Lets the lease end {@code lease} from now, but never earlier than it would have ended. */
+    /** Extends the lease to expire {@code lease} from now. Never shortens the lease. */
     public static Settlement extend(Duration lease) {
         return new Settlement(Kind.EXTEND, lease, null);
     }

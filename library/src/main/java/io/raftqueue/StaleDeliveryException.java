@@ -1,8 +1,8 @@
 package io.raftqueue;
 
 /**
- * Nothing was changed: the lease had ended, and the message was delivered again, became a dead letter or was removed.
- * If another worker has it now, the message may be processed twice.
+ * Thrown when settling a delivery whose lease has expired and whose message has since been redelivered, dead-lettered
+ * or removed. Nothing was changed. If another consumer now holds the message, it may be processed twice.
  */
 public final class StaleDeliveryException extends RaftQueueException {
     private static final long serialVersionUID = 1L;

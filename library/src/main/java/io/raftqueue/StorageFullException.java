@@ -1,18 +1,18 @@
 package io.raftqueue;
 
 /**
- * Nothing was stored: a disk has too little room. Takes, leases, acks and purges go on, except on a node whose disk is
- * full.
+ * Thrown when disk space is low. Nothing was stored. Takes, leases, acks and purges continue to work, except on a node
+ * whose disk is completely full.
  */
 public final class StorageFullException extends RaftQueueException {
     private static final long serialVersionUID = 1L;
 
-    /** With the text for people. */
+    /** Creates an exception with the given detail message. */
     public StorageFullException(String message) {
         super(Retry.NOT_APPLIED, message, null);
     }
 
-    /** With the text for people, and what led to it. */
+    /** Creates an exception with the given detail message and cause. */
     public StorageFullException(String message, Throwable cause) {
         super(Retry.NOT_APPLIED, message, cause);
     }

@@ -4,27 +4,28 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Messages that were removed from their queue, and that the caller can still put back, for example when a server's
- * client closed its connection before the answer.
+ * Messages that were removed from their queue but can still be returned to it, for example when a server's client
+ * disconnects before the response is sent.
  *
  * @param <T> the payload type
  */
 public interface TakenMessages<T> {
     /**
-     * The messages in the queue's order; empty when none came in time. The first call decodes them. If one cannot be
-     * decoded, it and all behind it are put back. But if that is the first of all, it stays removed, and the exception
-     * has it.
+     * Returns the messages in queue order, or an empty list if none arrived in time. They are decoded on the first
+     * call. If a message cannot be decoded, it and all later ones are returned to the queue, except that an undecodable
+     * first message stays removed and is attached to the exception.
      *
      * @throws CodecException with the first message, if it cannot be decoded
      */
     List<Message<T>> messages();
 
     /**
-     * Puts all messages back into their old places in the queue. Do not call this after you processed a message: it
-     * would be processed twice. Further calls do nothing.
+     * Returns all messages to their original positions in the queue. Do not call this after processing a message, or it
+     * will be processed twice. Idempotent.
      *
-     * @return completes when the messages are back; until then, they are lost if this process is killed. Fails with
-     *     {@link OutcomeUnknownException} if the node cannot find out. Cancelling it does nothing
+     * @return a future that completes when the messages are back in the queue; until then they are lost if this process
+     *     is killed. It fails with {@link OutcomeUnknownException} if the node cannot determine the outcome. Cancelling
+     *     it has no effect
      */
     CompletableFuture<Void> putBack();
 }

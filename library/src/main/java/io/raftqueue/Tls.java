@@ -7,12 +7,12 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate and key of a node, and the authorities whose certificates it accepts. Members then speak TLS 1.3 with
- * certificates on both sides. Immutable; one object may serve several nodes and adapters.
+ * The TLS configuration of a node: its certificate and private key, and the certificate authorities (CAs) that it
+ * trusts. Members use mutual TLS 1.3 (mTLS). Immutable; an instance can be shared by several nodes and adapters.
  *
- * <p>Files are read when a node starts, and again within two seconds after they change: a bad file is then refused in
- * the log, and the old one stays. At the start it makes {@link RaftNodeBuilder#start()} throw
- * {@link IllegalStateException}, whose text says what to do.
+ * <p>Files are read at startup and reloaded within two seconds of a change, so certificates can be rotated without a
+ * restart. On reload, an invalid file is logged and the previous certificates stay in use. At startup it makes
+ * {@link RaftNodeBuilder#start()} throw an {@link IllegalStateException} whose message gives the remedy.
  */
 public final class Tls {
     private final @Nullable Path path;
@@ -26,18 +26,18 @@ public final class Tls {
     }
 
     /**
-     * Certificates from PEM files.
+     * Loads certificates from PEM files.
      *
-     * @param fileOrDirectory one file with the key, its certificate with all between it and the authority, and the
-     *     certificates of the trusted authorities, in any order; or a directory with {@code tls.crt}, {@code tls.key}
-     *     and {@code ca.crt}, as cert-manager and Kubernetes write them. The key is RSA, EC or Ed25519, and not encrypted
+     * @param fileOrDirectory either one file with the private key, its certificate chain and the trusted CA
+     *     certificates, in any order; or a directory with {@code tls.crt}, {@code tls.key} and {@code ca.crt}, as
+     *     written by cert-manager and Kubernetes. The key must be an unencrypted RSA, EC or Ed25519 key
      */
     public static Tls pem(Path fileOrDirectory) {
         return new Tls(Objects.requireNonNull(fileOrDirectory, "fileOrDirectory"), null, false);
     }
 
     /**
-     * What a {@link RaftQueueClient} trusts: servers whose certificates these authorities signed.
+     * Makes a {@link RaftQueueClient} trust servers whose certificates are signed by the given CAs.
      *
      * @param authorities a PEM file, such as the {@code ca.pem} that the launcher's {@code queue certs} writes
      */
@@ -46,34 +46,35 @@ public final class Tls {
     }
 
     /**
-     * An application's own context, with its key, certificates and trusted authorities.
+     * Uses an application-provided {@code SSLContext}, with its key, certificates and trusted CAs.
      *
-     * @param context called at the start, and every ten seconds on a thread of the library. New certificates are used
-     *     from then on. If it throws or returns null later, the last context stays
+     * @param context called at startup, and then every ten seconds on a library thread to pick up new certificates. If
+     *     a later call throws or returns null, the previous context stays in use
      */
     public static Tls of(Supplier<SSLContext> context) {
         return new Tls(null, Objects.requireNonNull(context, "context"), false);
     }
 
     /**
-     * The same certificates for a cluster on its way from plain connections to TLS, or back: the node accepts both on
-     * the same ports, and tries TLS first when it connects. Anybody can then still connect without a certificate.
+     * Returns a copy in permissive mode, for a rolling migration to or from TLS. The node accepts both TLS and
+     * plaintext on the same ports, and tries TLS first when it connects. In this mode anyone can still connect without
+     * a certificate.
      */
     public Tls prefer() {
         return new Tls(path, context, true);
     }
 
-    /** Whether plain connections are accepted, too. */
+    /** Returns whether plaintext connections are also accepted. */
     public boolean prefers() {
         return prefers;
     }
 
-    /** The file or directory of {@link #pem}, or null. */
+    /** Returns the file or directory passed to {@link #pem}, or null. */
     public @Nullable Path path() {
         return path;
     }
 
-    /** What {@link #of} was given, or null. */
+    /** Returns the supplier passed to {@link #of}, or null. */
     public @Nullable Supplier<SSLContext> context() {
         return context;
     }

@@ -5,14 +5,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Carries the trace of the work that sends a message to the handler that processes it, in the headers {@code traceparent},
- * {@code tracestate} and {@code baggage} of W3C. Both functions are called by several threads at a time. What they throw is
- * logged: the message is sent, or the handler runs, without its trace.
+ * Propagates distributed tracing context from the sender of a message to its handler, in the W3C headers
+ * {@code traceparent}, {@code tracestate} and {@code baggage}. Both functions must be thread-safe. Their exceptions are
+ * logged, and the send or handler proceeds without a trace.
  *
- * @param current adds the headers of the current trace to the map, if there is one; called by each send, on its thread. A
- *     sender that gives one of these headers itself is not asked. Headers with other names are left out
- * @param open makes the trace with these headers the current one of this thread, until what it returns is closed; called
- *     before a {@link Handler} gets a message that has one. Messages of a {@link BatchHandler} have different traces, so it finds
- *     them in their {@link Message#headers()}
+ * @param current injects the current trace context, if any, into the map. Called on the sender's thread for each send,
+ *     unless the sender sets one of these headers itself. Headers with other names are ignored
+ * @param open makes the trace in the given headers current on this thread until the returned scope is closed. Called
+ *     before a {@link Handler} receives a message that has a trace. The messages of a {@link BatchHandler} have
+ *     different traces, so it must read them from {@link Message#headers()}
  */
 public record Tracing(Consumer<Map<String, String>> current, Function<Map<String, String>, AutoCloseable> open) {}

@@ -1,63 +1,65 @@
 package io.raftqueue;
 
 /**
- * Leases messages of a queue and passes them to a {@link Handler}, until it is closed: see {@link RaftQueue#subscribe}.
+ * A background consumer that leases messages and passes them to a {@link Handler} until it is closed. See
+ * {@link RaftQueue#subscribe}.
  */
 public interface Worker extends AutoCloseable {
-    /** How many messages, or batches of them, the handlers are processing. */
+    /** Returns the number of messages, or batches, that are being processed. */
     int running();
 
     /**
-     * Leases nothing more until {@link #resume()}, and puts back the messages that no handler has begun, as if they had not
-     * been delivered. When this returns, no handler begins any more. Those that run go on, and {@link #running()} says how
-     * many they are. Other workers are not affected: {@link QueueSettings#paused()} pauses the queue for all of them.
+     * Stops leasing until {@link #resume()}, and releases prefetched messages without counting their delivery. No
+     * handler starts after this method returns; running handlers continue, and {@link #running()} counts them. Other
+     * workers are not affected. To pause the queue for all consumers, use {@link QueueSettings#paused()}.
      */
     default void pause() {
         throw new UnsupportedOperationException("this worker cannot be paused");
     }
 
-    /** Goes on after {@link #pause()}. Does nothing if the worker is not paused, or is closed. */
+    /** Resumes after {@link #pause()}. Does nothing if the worker is not paused, or is closed. */
     default void resume() {
         throw new UnsupportedOperationException("this worker cannot be paused");
     }
 
-    /** Whether {@link #pause()} was called, and {@link #resume()} not since. */
+    /** Returns whether this worker is paused. */
     default boolean isPaused() {
         return false;
     }
 
     /**
-     * Changes how many handlers run at a time. With fewer than before, those that run go on, and the next one begins when
-     * fewer than {@code concurrency} are left. An executor of your own needs threads for them.
+     * Changes the maximum number of concurrent handlers. If it is reduced, running handlers continue, and the next one
+     * starts when fewer than {@code concurrency} remain. A custom executor must have enough threads.
      *
      * @param concurrency 1 to 1,000
-     * @throws IllegalArgumentException when it is out of this range
+     * @throws IllegalArgumentException if it is out of range
      */
     default void resize(int concurrency) {
         throw new UnsupportedOperationException("this worker cannot be resized");
     }
 
-    /** How many handlers may run at a time. */
+    /** Returns the maximum number of concurrent handlers. */
     default int concurrency() {
         throw new UnsupportedOperationException("concurrency");
     }
 
     /**
-     * Waits until this worker was closed and its handlers have ended. A program whose {@code main} has nothing else to do
-     * calls this, because no thread of the library keeps the JVM alive. When the JVM is told to stop meanwhile (SIGTERM,
-     * Ctrl-C, {@code System.exit}), the whole node is closed in good order first: running handlers finish, up to
-     * {@link WorkerOptions#drain()}.
+     * Blocks until this worker is closed and its handlers have finished. Call this from a {@code main} method that has
+     * no other work, because the library's threads do not keep the JVM alive. If the JVM shuts down in the meantime
+     * (SIGTERM, Ctrl-C, {@code System.exit}), the whole node is first closed gracefully, and running handlers get up to
+     * {@link WorkerOptions#drain()} to finish.
      *
-     * @throws NodeFailedException when the node stopped for good
+     * @throws NodeFailedException if the node stopped after a fatal error
      */
     default void join() throws InterruptedException {
         throw new UnsupportedOperationException("this worker cannot be waited for");
     }
 
     /**
-     * Leases nothing more, puts back the messages that no handler has begun, and waits for running handlers, up to
-     * {@link WorkerOptions#drain()}. Then it interrupts the others; their messages are delivered again when their
-     * leases end, unless the handler still acknowledges its message itself. Further calls do nothing.
+     * Shuts the worker down gracefully: stops leasing, releases prefetched messages, and waits up to
+     * {@link WorkerOptions#drain()} for running handlers. The remaining handlers are then interrupted, and their
+     * messages are redelivered when the leases expire, unless a handler still acknowledges its message explicitly.
+     * Idempotent.
      */
     @Override
     void close();

@@ -7,17 +7,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of a {@link Worker}.
+ * Immutable options for a {@link Worker}.
  *
- * @param concurrency how many messages, or batches of them, are handled at a time, 1 to 1,000
- * @param maxRun for how long the worker extends the lease of a message while its handler runs, and before that while it
- *     waits for a thread; then the message may be delivered again, though its handler still runs, and one that got no
- *     thread is given back
- * @param drain how long {@link Worker#close()} waits for the handlers
- * @param executor runs the handlers; null for own threads, which are virtual from Java 21 on
- * @param onFailure told of each handler that threw, on its thread and before the message is given back; null for none. If a
- *     {@link BatchHandler} threw, it is told of each message that failed. The log has these failures too, up to ten stack
- *     traces a minute. What this throws is logged
+ * @param concurrency the maximum number of messages, or batches, that are processed concurrently; 1 to 1,000
+ * @param maxRun how long the worker keeps extending a message's lease while its handler runs and, before that, while it
+ *     waits for a thread. After this time the message may be redelivered even though its handler is still running, and
+ *     a message that got no thread is released
+ * @param drain the graceful shutdown timeout: how long {@link Worker#close()} waits for running handlers
+ * @param executor runs the handlers, or null for the worker's own threads, which are virtual on Java 21 and later
+ * @param onFailure called when a handler throws, on the handler's thread and before the message is nacked, or null. For
+ *     a {@link BatchHandler} it is called for each failed message. Failures are also logged, with up to ten stack
+ *     traces per minute. Exceptions from this callback are logged
  */
 public record WorkerOptions(
         int concurrency,
@@ -27,7 +27,9 @@ public record WorkerOptions(
         @Nullable Consumer<HandlerFailure> onFailure) {
     private static final int MOST = 1_000;
 
-    /** @throws IllegalArgumentException when a value is out of its range */
+    /**
+     * @throws IllegalArgumentException if a value is out of range
+     */
     public WorkerOptions {
         if (concurrency < 1 || concurrency > MOST) {
             throw new IllegalArgumentException("concurrency is " + concurrency + ": it is 1 to " + MOST);
@@ -38,32 +40,35 @@ public record WorkerOptions(
         }
     }
 
-    /** Without {@code onFailure}. */
+    /** Creates options without a failure callback. */
     public WorkerOptions(int concurrency, Duration maxRun, Duration drain, @Nullable Executor executor) {
         this(concurrency, maxRun, drain, executor, null);
     }
 
-    /** The defaults: 1 h for a handler, 20 s for {@link Worker#close()}, and own threads. */
+    /**
+     * Returns options with the defaults: a {@code maxRun} of 1 h, a {@code drain} of 20 s, and the worker's own
+     * threads.
+     */
     public static WorkerOptions of(int concurrency) {
         return new WorkerOptions(concurrency, Duration.ofHours(1), Duration.ofSeconds(20), null, null);
     }
 
-    /** These options with another {@code maxRun}. */
+    /** Returns a copy with the given {@code maxRun}. */
     public WorkerOptions maxRun(Duration longest) {
         return new WorkerOptions(concurrency, longest, drain, executor, onFailure);
     }
 
-    /** These options with another {@code drain}. */
+    /** Returns a copy with the given {@code drain} timeout. */
     public WorkerOptions drain(Duration longest) {
         return new WorkerOptions(concurrency, maxRun, longest, executor, onFailure);
     }
 
-    /** These options with another executor. */
+    /** Returns a copy with the given executor. */
     public WorkerOptions executor(Executor other) {
         return new WorkerOptions(concurrency, maxRun, drain, other, onFailure);
     }
 
-    /** These options, with a program that is told when a handler throws, to count or report it. */
+    /** Returns a copy with a callback for handler exceptions, for example to count or report them. */
     public WorkerOptions onFailure(Consumer<HandlerFailure> listener) {
         return new WorkerOptions(concurrency, maxRun, drain, executor, listener);
     }

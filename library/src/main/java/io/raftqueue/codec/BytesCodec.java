@@ -1,6 +1,6 @@
 package io.raftqueue.codec;
 
-/** Accepts any content type. Copies the bytes, so that later changes of an array do no harm. */
+/** Accepts any content type. Makes defensive copies of the arrays. */
 enum BytesCodec implements PayloadCodec<byte[]> {
     INSTANCE;
 

@@ -14,20 +14,20 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JSON by Jackson, with content type {@code application/json}, from records and beans. It uses the Jackson modules on
- * the class path; {@code java.time} needs {@code jackson-datatype-jsr310} there. Thread-safe.
+ * Encodes records and beans as JSON with Jackson, with content type {@code application/json}. Registers the Jackson
+ * modules on the class path; {@code java.time} requires {@code jackson-datatype-jsr310}. Thread-safe.
  *
- * <p>All properties of a payload are sent, also if the queue is typed by a superclass or an interface of it. If a class
- * cannot be read back, such as one without a constructor that Jackson can use, this is logged once, and its payloads are
- * sent all the same. To find out, the first payload of each class is read back at its send.
+ * <p>All properties of a payload are serialized, even if the queue's type is a superclass or interface. The first
+ * payload of each class is deserialized as a check when it is sent. If that fails, for example because the class has no
+ * constructor that Jackson can use, a warning is logged once and the payloads are still sent.
  *
- * <p>JSON is read whatever its content type is, because many HTTP clients declare it as text. Unknown properties are
- * ignored, so an old worker reads what a new release sends. These cannot be decoded: a repeated property, data after the
- * value, and a JSON {@code null}. An {@link ObjectMapper} of your own decides about unknown and repeated properties; the
- * other rules stay.
+ * <p>Decoding ignores the content type, because many HTTP clients declare JSON as text. Unknown properties are ignored,
+ * so an old consumer can read messages from a newer producer. Duplicate properties, trailing data and a JSON
+ * {@code null} are errors. A custom {@link ObjectMapper} controls the handling of unknown and duplicate properties; the
+ * other rules still apply.
  *
- * <p>An {@code OffsetDateTime} keeps its offset. Of a {@code ZonedDateTime} only the offset is sent, not the name of its
- * zone, so that other languages can read it.
+ * <p>An {@code OffsetDateTime} keeps its offset. A {@code ZonedDateTime} is written with its offset but without its
+ * zone id, so that other languages can parse it.
  *
  * @param <T> the payload type
  */
@@ -42,29 +42,34 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         this.writers = new JsonWriters(mapper, type, this::read);
     }
 
-    /** For a class, with the default mapper. */
+    /** Returns a codec for a class, using the default mapper. */
     public static <T> JsonCodec<T> of(Class<T> type) {
         return of(type, defaultMapper(type.getClassLoader()));
     }
 
-    /** For a generic type, such as {@code new TypeReference<List<Order>>() {}}, with the default mapper. */
+    /**
+     * Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}, using the default
+     * mapper.
+     */
     public static <T> JsonCodec<T> of(TypeReference<T> type) {
         return of(type, defaultMapper(type.getClass().getClassLoader()));
     }
 
-    /** For a class, with your own mapper. Do not reconfigure it later. */
+    /** Returns a codec for a class, using the given mapper, which must not be reconfigured afterwards. */
     public static <T> JsonCodec<T> of(Class<T> type, ObjectMapper mapper) {
         return new JsonCodec<>(mapper, mapper.constructType(type));
     }
 
-    /** For a generic type, such as {@code new TypeReference<List<Order>>() {}}, with your own mapper. */
+    /**
+     * Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}, using the given mapper.
+     */
     public static <T> JsonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
         return new JsonCodec<>(mapper, mapper.constructType(type));
     }
 
     private static ObjectMapper defaultMapper(@Nullable ClassLoader loader) {
         ClassLoader context = Thread.currentThread().getContextClassLoader();
-        // The size of a message is limited already, and Jackson writes longer texts and numbers than it reads.
+        // Message size is already limited, and by default Jackson writes longer strings and numbers than it will read.
         var constraints = StreamReadConstraints.builder()
                 .maxStringLength(Integer.MAX_VALUE)
                 .maxNumberLength(Integer.MAX_VALUE)

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses for each class of payloads how it is written, at the first payload of it. */
+/** Selects and caches a writer for each payload class, based on the first payload of that class. */
 final class JsonWriters {
     private static final Logger LOG = LoggerFactory.getLogger(JsonCodec.class);
 
@@ -54,7 +54,7 @@ final class JsonWriters {
         if (ofWhole.problem() == null) {
             return whole;
         }
-        // A mapper may refuse unknown properties, or fail at one that the declared type does not have.
+        // A mapper may reject unknown properties, or fail on one that the declared type does not have.
         if (!ofWhole.written() || trial(asDeclared, value).problem() == null) {
             LOG.warn(
                     "payloads of {} are sent with the properties of {} only: {}",
@@ -95,8 +95,10 @@ final class JsonWriters {
             reader.read(json);
             return new Trial(true, null);
         } catch (OutOfMemoryError e) {
-            throw e; // it says nothing about the class
-        } catch (IOException | RuntimeException | Error e) { // a send must not fail because its program cannot read
+            throw e; // not a problem of the payload class
+        } catch (IOException
+                | RuntimeException
+                | Error e) { // a send must not fail because the sender cannot deserialize it
             String message = String.valueOf(e.getMessage());
             return new Trial(written, message.lines().findFirst().orElse(message));
         }

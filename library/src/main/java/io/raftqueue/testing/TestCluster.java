@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A temporary cluster in this JVM, for tests of programs that use queues. It has free loopback ports and a temporary directory,
- * and does without fsync and MBeans.
+ * A temporary in-process cluster for integration tests. It uses free loopback ports and a temporary directory, and
+ * disables fsync and JMX.
  *
  * <pre>{@code
  * try (TestCluster cluster = TestCluster.start(3)) {
@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 public final class TestCluster implements AutoCloseable {
     private static final long LOOK_AGAIN_MILLIS = 5;
 
-    /** Below those that Linux gives to outgoing connections: one of these could be taken while its node is down. */
+    /** Below Linux's ephemeral port range, where an outgoing connection could take the port while its node is down. */
     private static final int FIRST_PORT = 10_000;
 
     private static final int LAST_PORT = 32_000;
@@ -53,7 +53,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a cluster. Calls of its nodes wait for their first leader, for a second or so.
+     * Starts a cluster. The first calls wait for the initial leader election, which takes about a second.
      *
      * @param nodes 1 to 7
      */
@@ -101,9 +101,9 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * The node with this number, from 1 on.
+     * Returns the node with the given number, starting at 1.
      *
-     * @throws IllegalStateException when it was killed
+     * @throws IllegalStateException if the node was killed
      */
     public RaftNode node(int number) {
         RaftNode node = running.get(number);
@@ -114,7 +114,7 @@ public final class TestCluster implements AutoCloseable {
         return node;
     }
 
-    /** The number of the node that leads. Waits for one, so a majority has to run. */
+    /** Returns the number of the leader. Blocks until there is one, so a majority must be running. */
     public int leader() throws InterruptedException {
         while (true) {
             for (Map.Entry<Integer, RaftNode> each : running.entrySet()) {
@@ -127,8 +127,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Stops a node as {@code kill -9} would. Its queues and workers end with it, and the messages of its workers are delivered
-     * again when their leases end.
+     * Crashes a node, as {@code kill -9} would. Its queues and workers stop, and their leased messages are redelivered
+     * when the leases expire.
      */
     public void kill(int number) {
         RaftNode node = node(number);
@@ -136,7 +136,7 @@ public final class TestCluster implements AutoCloseable {
         ((ReplicatedNode) node).crash();
     }
 
-    /** Starts a killed node again, with its address and its data, and returns it. Get its queues anew. */
+    /** Restarts a killed node with its address and data, and returns it. Queue handles must be obtained again. */
     public RaftNode restart(int number) {
         if (number < 1 || number > members.size() || running.containsKey(number)) {
             throw new IllegalStateException("node " + number + " cannot be started: "
@@ -155,10 +155,10 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Waits until every message that was sent, to whatever queue, is processed: acknowledged, received by {@code poll}, or a
-     * dead letter. Those that wait for a retry or for the end of a delay are not.
+     * Waits until every message in every queue has been acknowledged, removed by {@code poll} or dead-lettered. Delayed
+     * messages and messages in retry backoff count as unprocessed.
      *
-     * @throws AssertionError with the figures of the queues, when some are left after {@code timeout}
+     * @throws AssertionError with the queues' stats, if messages remain after {@code timeout}
      */
     public void awaitHandled(Duration timeout) throws InterruptedException {
         long begun = System.nanoTime();
@@ -166,7 +166,7 @@ public final class TestCluster implements AutoCloseable {
             RaftNode node = running.values().stream()
                     .findFirst()
                     .orElseThrow(() -> new IllegalStateException("no node is running"));
-            node.awaitReady(timeout); // and knows of all that was sent before, through any node
+            node.awaitReady(timeout); // also catches up with earlier sends through any node
             List<QueueStats> left = node.queues().stream()
                     .filter(each -> each.depth() + each.leased() + each.delayed() > 0)
                     .toList();

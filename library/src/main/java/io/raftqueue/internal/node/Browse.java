@@ -14,9 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the messages of a queue from its head. The first {@value #ONE_MOMENT} are those of one moment; those behind
- * them are looked up later, without those removed meanwhile. Each body is read only when it is its turn, to save
- * memory.
+ * Iterates over a queue's messages from the head. The first {@value #PAGE_SIZE} are a consistent snapshot; later pages
+ * are fetched on demand and omit messages removed in the meantime. Bodies are read lazily to save memory.
  */
 final class Browse implements Iterator<EncodedMessage> {
     static final int ONE_MOMENT = 4_096;
@@ -28,12 +27,12 @@ final class Browse implements Iterator<EncodedMessage> {
     private final ArrayDeque<StoredMessage> page = new ArrayDeque<>();
     private final int limit;
 
-    /** Whether messages are left out that no poll returns now. */
+    /** Whether to skip messages that a poll would not return now. */
     private final boolean pollable;
 
     private long queueUid;
 
-    /** Leaves out messages that were sent after the start, because they may never end. */
+    /** Excludes messages sent after the iteration started, so that it terminates. */
     private long endId;
 
     private long nextId;
@@ -42,10 +41,10 @@ final class Browse implements Iterator<EncodedMessage> {
     private @Nullable EncodedMessage next;
 
     /**
-     * Up to {@code limit} messages, as applied here now.
+     * Iterates over up to {@code limit} messages of the locally applied state.
      *
-     * @param pollable whether to leave out those that no poll returns now, because another message of their group is
-     *     being handled, or the queue is paused
+     * @param pollable whether to skip messages that a poll would not return now, because their group is blocked or the
+     *     queue is paused
      */
     Browse(QueueBackend backend, String queue, int limit, boolean pollable) {
         this.backend = backend;
@@ -96,16 +95,16 @@ final class Browse implements Iterator<EncodedMessage> {
         return next != null;
     }
 
-    /** Looks up the next page; false when there is none. */
+    /** Fetches the next page. Returns false if there is none. */
     private boolean nextPage() {
         if (found == 0 && missed) {
-            begin(); // all were removed before they could be read, but others may have come
+            begin(); // all were removed before they were read, but new ones may have arrived
             return true;
         }
         while (page.isEmpty() && nextId < endId) {
             QueueBackend.Messages waiting = lookUp(pollable ? ONE_MOMENT : Math.min(ONE_MOMENT, limit - found));
             if (waiting.messages().isEmpty() || waiting.queueUid() != queueUid) {
-                return false; // the queue was emptied, or deleted meanwhile
+                return false; // the queue was emptied or deleted in the meantime
             }
             add(waiting);
             page.removeIf(message -> message.id() >= endId);

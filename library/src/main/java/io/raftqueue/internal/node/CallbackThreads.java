@@ -13,16 +13,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the callbacks of users' futures, in a fork-join pool. That adds a thread while a callback waits for a future,
- * but not while it waits for a lock, a disk or a database. So if no callback has begun for a moment though some wait,
- * they get a thread more.
+ * Runs the callbacks of users' futures in a fork-join pool. The pool compensates for a callback that blocks on a
+ * future, but not for one that blocks on a lock, a disk or a database. A watchdog therefore starts an extra thread
+ * whenever queued callbacks make no progress for one check interval.
  */
 final class CallbackThreads implements Executor {
     private static final long MOMENT_MILLIS = 20;
     private static final int MOST_MORE = 256;
 
     private final String name;
-    /** Where users' code may look for classes, as it does on their own threads. */
+    /** The application's context class loader, so that callbacks load classes as on the application's own threads. */
     private final @Nullable ClassLoader program;
 
     private final ForkJoinPool pool;
@@ -54,11 +54,11 @@ final class CallbackThreads implements Executor {
         try {
             pool.execute(this::runNext);
         } catch (RejectedExecutionException e) {
-            thread().start(); // shut down: the future must be completed all the same
+            thread().start(); // shut down, but the future must still be completed
         }
     }
 
-    /** False if none waits: another thread was faster. */
+    /** Runs the next callback. Returns false if another thread has already taken it. */
     private boolean runNext() {
         Runnable next = waiting.poll();
         if (next != null) {
@@ -77,17 +77,19 @@ final class CallbackThreads implements Executor {
         var unused = timer.schedule(() -> look(first), MOMENT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** @param before the callback that was next at the last look */
+    /**
+     * @param before the callback that was at the head at the previous check
+     */
     private void look(@Nullable Runnable before) {
         Runnable first = waiting.peek();
         if (first != null) {
-            lookLater(first); // before a thread is made, which may fail
+            lookLater(first); // first, because creating a thread may fail
             if (first == before && more.get() < MOST_MORE) {
                 thread().start();
             }
         } else {
             watched.set(false);
-            if (!waiting.isEmpty()) { // since a moment ago, when its caller relied on this look
+            if (!waiting.isEmpty()) { // just added by a caller that relied on this check
                 watch();
             } else if (pool.isShutdown()) {
                 timer.shutdown();
@@ -95,7 +97,7 @@ final class CallbackThreads implements Executor {
         }
     }
 
-    /** A thread that ends when no callback waits. */
+    /** Creates an extra thread that exits when no callback is queued. */
     private Thread thread() {
         Thread thread = DaemonThreads.named(name + "-more").newThread(() -> {
             more.incrementAndGet();
@@ -110,8 +112,8 @@ final class CallbackThreads implements Executor {
     }
 
     /**
-     * Callbacks that wait are still run. They may wait for each other and need more threads, so the timer ends only
-     * when none is left.
+     * Shuts down after running the queued callbacks. They may block on each other and need extra threads, so the timer
+     * stops only when none is left.
      */
     void shutdown() {
         pool.shutdown();

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** A client: a {@link ReplicatedNode} whose replica asks servers. */
+/** The client implementation: a {@link ReplicatedNode} whose backend sends requests to remote servers. */
 public final class ConnectedClient implements RaftQueueClient {
     private static final AtomicInteger COUNT = new AtomicInteger();
 

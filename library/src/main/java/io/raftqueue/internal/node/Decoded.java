@@ -8,10 +8,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a look at a queue shows. Messages that cannot be decoded are left out and logged, so that they do not hide the
- * others; if all cannot be decoded, the look fails with the first.
+ * Collects the decoded results of a browse or inspection. Undecodable messages are skipped and logged so that they do
+ * not hide the others. If none can be decoded, the first exception is thrown.
  *
- * @param <R> what is shown of each message
+ * @param <R> the result type for each message
  */
 final class Decoded<R> {
     private final LimitedWarnings log;
@@ -32,7 +32,7 @@ final class Decoded<R> {
         }
     }
 
-    /** How many messages were added, with those that cannot be decoded. */
+    /** Returns the number of messages added, including undecodable ones. */
     int size() {
         return decoded.size() + undecodable;
     }

@@ -5,7 +5,7 @@ import io.raftqueue.internal.lifecycle.Lifecycle;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a queue handle is closed. Its views with other timeouts share this object. */
+/** The lifecycle of a queue handle, shared by its views with different timeouts. */
 final class Handle {
     private final String queue;
     private final ReplicatedNode node;
@@ -23,14 +23,17 @@ final class Handle {
         lifecycle.checkRunning();
     }
 
-    /** The exception for new workers, or null while they are allowed. They end first: handlers may still use the handle. */
+    /**
+     * Returns the exception for new workers, or null while they are allowed. Workers stop first, because handlers may
+     * still use the handle.
+     */
     @Nullable
     Supplier<RuntimeException> closing() {
         return lifecycle.isClosing() ? this::closedException : null;
     }
 
     void close() {
-        lifecycle.beginClose(); // every caller takes all steps, so that each returns after the workers have ended
+        lifecycle.beginClose(); // every caller runs all steps, so that each returns only after the workers have stopped
         node.workers.close(lifecycle);
         lifecycle.stop(this::closedException);
         node.consumers.closed(lifecycle, queue, this::closedException);

@@ -16,7 +16,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the messages of one queue, with their states and deliveries.
+ * Lists the messages of one queue, with their states and delivery history.
  *
  * @param <T> the payload type
  */
@@ -29,18 +29,21 @@ final class Inspection<T> {
         this.backend = backend;
     }
 
-    /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, as applied here. */
+    /**
+     * Returns up to {@code limit} messages in the given states, starting at {@code fromId}, from the locally applied
+     * state.
+     */
     List<MessageStatus<T>> messages(Set<MessageState> states, long fromId, int limit) {
         Set<io.raftqueue.internal.queue.StoredState> wanted = stored(states);
         var shown = new Decoded<MessageStatus<T>>(queue.undecodable);
         long from = Math.max(0, fromId);
         long end = Long.MAX_VALUE;
         while (shown.size() < limit && from < end) {
-            int most = Math.min(Browse.ONE_MOMENT, limit - shown.size()); // the raft thread waits meanwhile
+            int most = Math.min(Browse.ONE_MOMENT, limit - shown.size()); // a lookup blocks the Raft thread
             QueueBackend.Messages found = Calls.await(backend.messages(queue.name(), wanted, from, most));
             for (StoredMessage message : found.messages()) {
                 StoredBody now = StoredBody.read(backend, queue.name(), found.queueUid(), wanted, message);
-                if (now != null) { // else it was removed meanwhile
+                if (now != null) { // otherwise it was removed in the meantime
                     shown.add(() -> status(found, now.message(), now.body()));
                 }
                 from = message.id() + 1;
@@ -49,7 +52,7 @@ final class Inspection<T> {
                 break;
             }
             QueueFigures now = backend.figures(queue.name());
-            end = Math.min(end, now == null ? 0 : now.nextId()); // new messages may never end
+            end = Math.min(end, now == null ? 0 : now.nextId()); // terminate even if sends continue
         }
         return shown.all();
     }
@@ -77,7 +80,7 @@ final class Inspection<T> {
         };
     }
 
-    /** The error of a dead letter for which no worker gave one. */
+    /** Returns the error text for a dead letter whose consumer gave none. */
     static @Nullable String defaultError(io.raftqueue.internal.queue.StoredState state) {
         return switch (state) {
             case FAILED -> "its worker gave no reason, or its last lease ran out before its worker answered";
@@ -87,7 +90,7 @@ final class Inspection<T> {
         };
     }
 
-    /** Null when the message was requeued or removed meanwhile. */
+    /** Returns null if the message was requeued or removed in the meantime. */
     private @Nullable MessageBody error(long bodyQueue, long body) {
         try {
             return backend.body(bodyQueue, body);

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Asks the replica to hand over leadership, again and again, until the status shows the new leader. */
+/** Repeatedly requests a leadership transfer from the replica until the status shows the new leader. */
 final class LeadershipTransfer {
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
