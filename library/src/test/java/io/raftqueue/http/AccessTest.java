@@ -33,17 +33,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may do what over HTTP, with an access file. */
+/** Authentication and authorization over HTTP, with an access file. */
 @Timeout(120)
 class AccessTest {
     /** The role that each route must require, written down independently of where the routes declare it. */
     private static final List<String> ROLES = List.of(
             "anybody GET     /livez",
-            "anybody GET     /readyz", // the reasons only with a token
+            "anybody GET     /readyz", // shows the reasons only with a token
             "anybody GET     /openapi.json",
-            "anybody OPTIONS /", // how HAProxy looks whether a server is up
+            "anybody OPTIONS /", // HAProxy's health check
             "browse  GET     /",
-            "anybody GET     /page", // which asks for a token itself
+            "anybody GET     /page", // the web UI prompts for a token itself
             "anybody GET     /page/{}",
             "browse  GET     /overview",
             "browse  GET     /stats",
@@ -60,7 +60,7 @@ class AccessTest {
             "receive GET     /receive",
             "receive POST    /queues/{}/receive",
             "receive POST    /queues/{}/lease",
-            "receive POST    /queues/{}/deliveries/{}/ack", // and send for each queue to which it sends
+            "receive POST    /queues/{}/deliveries/{}/ack", // plus send for each queue that it sends to
             "receive POST    /queues/{}/deliveries/{}/nack",
             "receive POST    /queues/{}/deliveries/{}/release",
             "receive POST    /queues/{}/deliveries/{}/reject",
@@ -122,7 +122,10 @@ class AccessTest {
         return roles;
     }
 
-    /** Each row of the table, with the token of each role and without one. What is let in may fail otherwise. */
+    /**
+     * Tries each row with a token of each role and without a token. An authorized request may still fail for other
+     * reasons.
+     */
     @Test
     void everyRouteAsksForItsRole() throws IOException {
         var tokens = new TreeMap<ClientRole, String>();
@@ -178,7 +181,7 @@ class AccessTest {
                 .isEqualTo(201);
     }
 
-    /** As {@code curl -u} and browsers send it. */
+    /** Basic authentication, as {@code curl -u} and browsers send it. */
     @Test
     void aTokenIsAlsoAPassword() throws IOException {
         String shop = token("shop", "send");
@@ -204,7 +207,7 @@ class AccessTest {
         assertThat(request(ops, "GET /stats", null).text()).containsPattern("\"access_digest\":\"[0-9a-f]{12}\"");
     }
 
-    /** Its address in the browser may be any name: a page behind another name has no token. */
+    /** Any host name is allowed, because a page served under another name has no token. */
     @Test
     void aBrowserLogsInUnderAnyNameButNotForPagesOfOthers() throws IOException {
         String ops = token("ops", "admin");
@@ -218,7 +221,7 @@ class AccessTest {
                 .isEqualTo(403);
     }
 
-    /** As nginx does unless told otherwise. The browser knows better which page asks. */
+    /** nginx rewrites Host by default, so the browser's Sec-Fetch-Site takes precedence. */
     @Test
     void theOwnPageWorksBehindAProxyThatChangesTheHost() throws IOException {
         String ops = token("ops", "admin");
@@ -229,7 +232,7 @@ class AccessTest {
                 .isEqualTo(201);
         RawHttp.Answer unknown = request(ops, "PUT /queues/mails", "{}", origin);
         assertThat(unknown.status()).isEqualTo(403);
-        assertThat(unknown.text()).contains("a proxy before this server has to pass on the header Host");
+        assertThat(unknown.text()).contains("the proxy in front of this server must forward the Host header");
     }
 
     @Test
@@ -267,7 +270,7 @@ class AccessTest {
                 .isEqualTo(200);
     }
 
-    /** The message that is sent while the token is taken away goes to somebody else. */
+    /** A message sent after the token is revoked goes to another client. */
     @Test
     @Tag("slow")
     void aTokenThatIsTakenAwayEndsItsWait() throws Exception {
@@ -294,7 +297,7 @@ class AccessTest {
         }
     }
 
-    /** A node may write a snapshot for minutes before the first piece. */
+    /** A node may spend minutes writing a snapshot before the first chunk. */
     @Test
     void aTokenThatIsTakenAwayGetsNoBackup() throws Exception {
         String ops = token("ops", "admin");
@@ -325,7 +328,7 @@ class AccessTest {
         }
     }
 
-    /** A pipe stands for such a disk: opening it waits for somebody who writes. */
+    /** A FIFO simulates the stalled disk: opening it blocks until there is a writer. */
     @Test
     void aDiskThatHangsHoldsUpOneThreadAlone() throws Exception {
         serve();
@@ -376,7 +379,7 @@ class AccessTest {
                             "INFO ops from 127.0.0.1: DELETE /queues/orders/messages?timeout=5s 200",
                             "INFO ops from 127.0.0.1: DELETE /queues/none 404",
                             "INFO shop from 127.0.0.1: refused with 403: DELETE /queues/orders")
-                    .hasSizeBetween(5, 7); // one refusal a second
+                    .hasSizeBetween(5, 7); // one rejection is logged per second
         }
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A backup over HTTP, larger than the buffers between server and client. */
+/** Streams a backup that is larger than the socket buffers between server and client. */
 @Timeout(60)
 class BackupRouteTest {
     private final RaftNode node = RaftNode.temporary();

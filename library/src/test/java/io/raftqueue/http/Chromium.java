@@ -24,15 +24,15 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/** The machine's own chromium without a window. It reaches no other machine. */
+/** The locally installed Chromium in headless mode, restricted to localhost. */
 final class Chromium implements AutoCloseable {
-    /** For what must happen at some time, on a machine that runs other tests too. */
+    /** Generous, because the machine runs other tests too. */
     private static final int PATIENCE_MILLIS = 30_000;
 
-    /** Each request of every page. */
+    /** The URL of every request of every page. */
     final List<String> requests = new CopyOnWriteArrayList<>();
 
-    /** What scripts failed with, and what the policy of the page did not allow. */
+    /** Script errors and Content Security Policy violations. */
     final List<String> errors = new CopyOnWriteArrayList<>();
 
     private final Playwright playwright;
@@ -64,7 +64,10 @@ final class Chromium implements AutoCloseable {
                 url, new Browser.NewContextOptions().setViewportSize(width, 800).setColorScheme(colors));
     }
 
-    /** A page whose policy lets the scripts of {@link #serious} work. */
+    /**
+     * Opens a page with its Content Security Policy bypassed, so that {@link #accessibilityViolations} can inject its
+     * script.
+     */
     Page openToCheck(String url, int width, ColorScheme colors) {
         return open(
                 url,
@@ -89,12 +92,12 @@ final class Chromium implements AutoCloseable {
         return page;
     }
 
-    /** An open page goes on asking its node, and drawing what it hears. */
+    /** Closes all pages, which would otherwise keep polling and rendering. */
     void closePages() {
         List.copyOf(browser.contexts()).forEach(BrowserContext::close);
     }
 
-    /** Each request of this page takes so much longer from now on. */
+    /** Adds this latency to all further requests of the page. */
     static void delay(Page page, Duration latency) {
         var conditions = new JsonObject();
         conditions.addProperty("offline", false);
@@ -106,7 +109,7 @@ final class Chromium implements AutoCloseable {
         tools.send("Network.emulateNetworkConditions", conditions);
     }
 
-    /** What axe-core finds that keeps people from using the page. */
+    /** Returns the serious and critical accessibility violations that axe-core finds. */
     static List<?> serious(Page page) {
         try (InputStream script = Chromium.class.getResourceAsStream("/axe.min.js")) {
             page.evaluate(new String(Objects.requireNonNull(script).readAllBytes(), StandardCharsets.UTF_8));

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client may do what its token says, and hears at once what it may not, whatever it waits for. */
+/** The Java client is limited to the roles of its token, and forbidden calls fail immediately, even blocking ones. */
 @Timeout(60)
 class ClientAccessTest {
     private final RaftNode node = RaftNode.temporary();
@@ -66,7 +66,7 @@ class ClientAccessTest {
             RaftQueue<String> in = worker.queue("orders", PayloadCodec.string());
             assertThat(in.size()).isEqualTo(1);
             refused(() -> worker.queue("mails", PayloadCodec.string()).take());
-            assertThat(in.take()).as("though another queue is refused").isEqualTo("a");
+            assertThat(in.take()).as("although another queue is forbidden").isEqualTo("a");
             assertThat(in.poll()).isNull();
             refused(() -> in.send("b"));
             assertThat(worker.queues()).extracting(QueueStats::name).doesNotContain("mails");

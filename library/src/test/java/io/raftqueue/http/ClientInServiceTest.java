@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A service that is a client: a wrong setting ends in a text with the cause and the cure, and a stop leaves nothing behind. */
+/**
+ * The Java client embedded in a service: a misconfiguration produces an error with cause and remedy, and closing leaks
+ * nothing.
+ */
 @Timeout(60)
 class ClientInServiceTest {
     private static final Duration SOON = Duration.ofMillis(300);
@@ -67,7 +70,7 @@ class ClientInServiceTest {
         return client().tls(Tls.trust(authority(Https.AUTHORITY))).token(token);
     }
 
-    /** Soon: while the first connection is made, nobody knows yet. */
+    /** Retries, because the cause is not known until the first connection attempt has failed. */
     private static void assertNothingIsSent(RaftQueueClientBuilder builder, String... why) {
         try (RaftQueueClient client = builder.timeout(SOON).open()) {
             await().untilAsserted(() -> assertThatThrownBy(() -> orders(client).send("one"))
@@ -116,7 +119,9 @@ class ClientInServiceTest {
         }
     }
 
-    /** As when the file has two tokens. Java would put them into its message, and that into the logs. */
+    /**
+     * For example, a file with two tokens. The JDK would put them into an exception message, and thus into the logs.
+     */
     @Test
     void aTokenThatIsNoneStaysSecret() {
         try (RaftQueueClient client =
@@ -159,19 +164,19 @@ class ClientInServiceTest {
 
     private static void workAndClose() {
         try (RaftQueueClient client = known().open()) {
-            orders(client).subscribe(1, delivery -> {}); // waits at the server for longer than this test may take
+            orders(client).subscribe(1, delivery -> {}); // long-polls for longer than this test's timeout
             orders(client).send("one");
         }
     }
 
-    /** Or a server of applications could not let go of the classes of an old release. */
+    /** A leaked thread would keep an application server from unloading the classes of an old release. */
     @Test
     @Tag("campaign")
     void aClosedClientLeavesNoThread() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         workAndClose();
         await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
-            System.gc(); // the threads of Java's HTTP client end when it is garbage
+            System.gc(); // the threads of the JDK's HTTP client exit when it is garbage collected
             assertThat(Thread.getAllStackTraces().keySet())
                     .filteredOn(thread -> !before.contains(thread))
                     .noneMatch(thread -> thread.getName().contains("-client")

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one server of a client, or one of its queues, must not do to the others. */
+/** A problem with one of a client's servers or queues must not affect the others. */
 @Timeout(60)
 class ClientOfServersTest {
     private static final Duration SHORT = Duration.ofSeconds(3);
@@ -75,7 +75,7 @@ class ClientOfServersTest {
         }
     }
 
-    /** As with a queue for the answers to each request. */
+    /** As with a temporary reply queue per request. */
     @Test
     void aClientMayHaveUsedAnyNumberOfQueues() {
         for (int i = 0; i <= 1_000; i++) {
@@ -94,7 +94,7 @@ class ClientOfServersTest {
         assertThat(client.queues()).extracting(QueueStats::name).containsExactly("orders");
     }
 
-    /** It answers, and will never hear of a message. */
+    /** Such a server responds, but will never see a new message. */
     @Test
     void whoeverWaitsLeavesAServerWithoutLeader() {
         first.replica.leaderless(true);
@@ -104,7 +104,7 @@ class ClientOfServersTest {
         assertThat(message).succeedsWithin(SHORT).isEqualTo("a");
     }
 
-    /** It has just started, and does not know yet what the others read. */
+    /** The server has just started, and does not know yet which format level the others support. */
     @Test
     void aServerThatKnowsNoLevelChangesNothing() throws InterruptedException {
         for (LoneNode each : List.of(first, second)) {

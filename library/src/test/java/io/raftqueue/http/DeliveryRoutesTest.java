@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A worker with nothing but curl: leases, settles by receipts, and looks after what failed. */
+/** A worker that uses only HTTP: it leases, settles by receipt, and handles dead letters. */
 @Timeout(180)
 class DeliveryRoutesTest {
     private static final Pattern RECEIPT = Pattern.compile("\"receipt\":\"([^\"]+)\"");
@@ -76,10 +76,12 @@ class DeliveryRoutesTest {
         assertThat(receipts.find()).isTrue();
         String second = receipts.group(1);
         assertThat(settle(first, "ack")).isEqualTo(204);
-        assertThat(settle(first, "ack")).as("its answer may have been lost").isEqualTo(204);
+        assertThat(settle(first, "ack")).as("a retry after a lost response").isEqualTo(204);
         lone.replica.passTime(Duration.ofHours(1));
         lease();
-        assertThat(settle(second, "ack")).as("somebody else has it").isEqualTo(409);
+        assertThat(settle(second, "ack"))
+                .as("it was redelivered to another worker")
+                .isEqualTo(409);
         assertThat(request(
                                 "POST /queues/orders/deliveries:ack",
                                 "{\"receipts\":[\"" + first + "\",\"" + second + "\"]}")
@@ -116,7 +118,7 @@ class DeliveryRoutesTest {
         String receipt = lease();
         String sends = "{\"sends\":[{\"queue\":\"mails\",\"payload\":{\"to\":\"x\"}}]}";
         String ack = "POST /queues/orders/deliveries/" + receipt + "/ack";
-        assertThat(request(ack, sends.replace("mails", "..")).text()).contains("take it for a way up");
+        assertThat(request(ack, sends.replace("mails", "..")).text()).contains("treat it as a relative path");
         assertThat(request(ack, sends).text()).isEqualTo("{\"ids\":[\"1\"]}\n");
         assertThat(request(ack, sends).text()).isEqualTo("{\"ids\":[\"1\"]}\n");
         assertThat(request(ack, sends.replace("x", "y")).status()).isEqualTo(422);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The page's one table of errors has all of them, and says of each what the program says. */
+/** The manual's error table lists every error, and agrees with the code about each. */
 class ErrorTableTest {
     private static final Pattern STATUS_AND_TYPE = Pattern.compile("(\\d{3}) `([a-z-]+)`");
 
@@ -133,7 +133,7 @@ class ErrorTableTest {
                 .hasSize(Problem.values().length);
     }
 
-    /** As the table writes it. */
+    /** Formats the problem as the table does. */
     private static String problem(Response answer) throws IOException {
         String type = new ObjectMapper()
                 .readTree(

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Clients that openapi-generator makes from {@code /openapi.json} work: two for Java, and one for Python if its libraries
- * are here. The programs that use them are in {@code src/test/clients}. On a real node.
+ * Runs clients that openapi-generator creates from {@code /openapi.json} against a real node: two for Java, and one for
+ * Python if its libraries are installed. The programs that use them are in {@code src/test/clients}.
  */
 @Tag("campaign")
 class GeneratedClientsTest {

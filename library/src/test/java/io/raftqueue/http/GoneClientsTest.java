@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is not done any more for a client that has gone, or was told that its time is up. */
+/** Work is abandoned or undone when a client has disconnected or its request has timed out. */
 @Timeout(180)
 class GoneClientsTest {
     private final InMemoryNode node = new InMemoryNode();
@@ -63,7 +63,7 @@ class GoneClientsTest {
             await().until(() -> taking.getNumberOfDependents() == 1);
             assertThat(gone.socket.isConnected()).isTrue();
         }
-        await("it is noticed").until(() -> node.closedHandles() == 1);
+        await("the disconnect is detected").until(() -> node.closedHandles() == 1);
         taking.complete(null);
         await().until(() -> http.underWay() == 0);
 
@@ -71,7 +71,7 @@ class GoneClientsTest {
                 .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
     }
 
-    /** Nothing watches it yet then: its end has to be found when the answer is there. */
+    /** No watcher is running yet, so the disconnect must be detected when the response is ready. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aReceiverThatLeavesJustBeforeItsAnswerTakesNothing(boolean killed) throws IOException {
@@ -87,7 +87,7 @@ class GoneClientsTest {
                 .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
     }
 
-    /** It may still read, and what it hears must be true even if this node is killed the next moment. */
+    /** The client may still be reading, and the response must hold even if the node is killed right afterwards. */
     @Test
     void whoClosedItsSideHearsThatNothingWasRemovedWhenAllIsBack() throws IOException {
         CompletableFuture<Void> taking = node.holdTakes();
@@ -110,7 +110,7 @@ class GoneClientsTest {
 
     @Test
     void aClientThatDoesNotTakeItsAnswerInTimeTakesNothing() throws IOException {
-        var larger = new byte[12 << 20]; // than what the two machines hold for a client who does not read
+        var larger = new byte[12 << 20]; // larger than the socket buffers
         node.queue("large", PayloadCodec.raw())
                 .sendAsync(new EncodedMessage(0, larger, "application/octet-stream", Map.of(), Instant.EPOCH, null));
         try (var impatient = serve(node)
@@ -134,7 +134,7 @@ class GoneClientsTest {
     void aPurgeThatCouldNotBeginInItsTimeIsNotBegunLater() throws IOException {
         List<RawHttp> clients = new ArrayList<>();
         try {
-            synchronized (node) { // which so answers nobody
+            synchronized (node) { // holding the lock blocks all calls
                 for (int i = 0; i < 4; i++) {
                     clients.add(begin("GET /queues/default/messages"));
                 }

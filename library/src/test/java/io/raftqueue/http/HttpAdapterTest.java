@@ -35,7 +35,7 @@ class HttpAdapterTest {
             var root = RawHttp.once("127.0.0.1" + port, "GET / HTTP/1.1", List.of("Host: evil.example"), null);
             assertThat(root.text()).doesNotContain("evil");
             if (address.equals(":0")) {
-                // All interfaces have no name of their own: the client's view is the one that works for it.
+                // The wildcard address has no name, so the server reports the address that the client used.
                 assertThat(root.text()).contains("http://127.0.0.1" + port + "/send");
             }
         }
@@ -68,7 +68,7 @@ class HttpAdapterTest {
                 .hasMessageContaining("address \"" + address + "\"");
     }
 
-    /** XNIO registers itself for good; that would keep the class loader of an application that was undeployed. */
+    /** XNIO never unregisters its MBean, which would pin the class loader of an undeployed application. */
     @Test
     void nothingStaysRegisteredWhenItIsClosed() throws Exception {
         HttpAdapter.builder(node).address("localhost:0").start().close();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three real nodes, spoken to by HTTP only. */
+/** Three real nodes, accessed only over HTTP. */
 @Tag("slow")
 class HttpClusterTest {
     @TempDir
@@ -41,7 +41,7 @@ class HttpClusterTest {
         start(true);
         for (int i = 1; i < 3; i++) {
             start(false);
-            // Through the newest member, a follower: any node will do.
+            // Join through the newest member, a follower: any node accepts joins.
             assertThat(join(i - 1, "node0" + (i + 1), raftAddresses.get(i)).status())
                     .isEqualTo(201);
         }
@@ -104,7 +104,7 @@ class HttpClusterTest {
             try (var waiter = new RawHttp(closing.address())) {
                 waiter.write(path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
                 await().pollInterval(Duration.ofMillis(1)).until(() -> closing.underWay() == 1);
-                // Before, within and after the time that sending, waking and removing take.
+                // Close before, during and after the send, wake-up and removal.
                 LockSupport.parkNanos(random.nextInt(4_000_000));
                 sent = CompletableFuture.supplyAsync(() -> status(2, content));
                 LockSupport.parkNanos(random.nextInt(12_000_000));
@@ -117,7 +117,7 @@ class HttpClusterTest {
                 } else {
                     assertThat(got).as("seed " + seed + ", round " + i).isIn("{\"Data\":{}}\n", "");
                     assertThat(get(0, "/recieve").text())
-                            .as("seed " + seed + ", round " + i + ": nobody had it, so it is there for others")
+                            .as("seed " + seed + ", round " + i + ": it was not delivered, so others can receive it")
                             .contains("\"" + content + "\"");
                 }
             } finally {
@@ -125,7 +125,7 @@ class HttpClusterTest {
                 sent.join();
             }
         }
-        assertThat(handedOver).as("seed " + seed + ": rounds of both kinds").isBetween(1, rounds - 1);
+        assertThat(handedOver).as("seed " + seed + ": both outcomes occurred").isBetween(1, rounds - 1);
     }
 
     @Test
@@ -191,7 +191,7 @@ class HttpClusterTest {
         var refused = RawHttp.once(
                 https.get(2).address(), "POST /send?timeout=1s HTTP/1.1", List.of(), bytes("{\"content\":\"lost?\"}"));
         assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(9));
-        // A leader that does not know yet that it is alone has appended it: then nobody can tell.
+        // A leader that has not yet noticed its isolation has appended the entry, so the outcome is unknown.
         assertThat(refused.status()).isIn(503, 504);
         assertThat(refused.text())
                 .contains(

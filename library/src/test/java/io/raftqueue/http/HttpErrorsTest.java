@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What clients are told when something fails: above all, whether it may have been applied. */
+/** Error responses, and above all whether they report that the request may have been applied. */
 class HttpErrorsTest {
     private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
     private static final String MAYBE = "urn:raftqueue:may-have-been-applied:";
@@ -166,7 +166,7 @@ class HttpErrorsTest {
                         + "[-] ready: removed from cluster 3f2a\n");
     }
 
-    /** Its last role would mislead: a dead leader is none, and is no follower either. */
+    /** Its last known role would mislead: a dead leader is neither leader nor follower. */
     @Test
     void aMemberThatIsNotReachedHasNoRole() throws IOException {
         node.status = InMemoryNode.status(Role.LEADER, "node01", List.of(), false, false, "");
@@ -174,7 +174,7 @@ class HttpErrorsTest {
                 .contains("\"role\":\"Unreachable\",\"voter\":true,\"self\":false,\"reachable\":false");
     }
 
-    /** Receives make room, so they must still come here. */
+    /** Receives free up space, so they must still be routed to this node. */
     @Test
     void aNodeThatRefusesSendsIsReadyAndSaysIt() throws IOException {
         node.status = InMemoryNode.status(Role.LEADER, "node01", List.of(), false, true, "nearly full disks: node02");
@@ -182,7 +182,7 @@ class HttpErrorsTest {
         assertThat(ready.status()).isEqualTo(200);
         assertThat(ready.text())
                 .isEqualTo("[+] node ok\n[+] member ok\n[+] leader ok\n[+] ready ok\n"
-                        + "[!] sends are refused, receives go on: nearly full disks: node02\n");
+                        + "[!] sends are rejected, receives still work: nearly full disks: node02\n");
     }
 
     @Test
@@ -211,7 +211,7 @@ class HttpErrorsTest {
                 .allMatch(line -> line.matches("# (HELP|TYPE) [a-z0-9_]+ .+|[a-z0-9_]+(\\{.+\\})? [0-9.E+-]+"));
     }
 
-    /** Somebody who sees a number for the first time, at night, learns what it is and what it asks for. */
+    /** An on-call operator who sees a metric for the first time must learn what it means and what to do. */
     @Test
     void everyMetricSaysWhatItIsAndWhatToMakeOfIt() throws IOException {
         request("POST /send", "{}");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients that are too big, too slow, too many, or gone. */
+/** Oversized requests, slow clients, overload, disconnects and shutdown. */
 @Tag("campaign")
 class HttpLimitsTest {
     private static final int LIMIT = 1 << 20;
@@ -59,7 +59,7 @@ class HttpLimitsTest {
 
     @AfterEach
     void stop() {
-        // Whatever happened, no request is left behind.
+        // No test may leak a request.
         await().until(() -> http.underWay() == 0);
         http.close();
     }
@@ -67,7 +67,7 @@ class HttpLimitsTest {
     @Test
     void aBodyOverTheLimitIsRefusedAndItsSenderSeesTheAnswer() throws IOException {
         start(l -> l);
-        // Sends all of its 10 MB before it looks for an answer, as simple clients do.
+        // Sends all 10 MB before reading the response, as simple clients do.
         var answer = RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), new byte[10 << 20]);
 
         assertThat(answer.status()).isEqualTo(413);
@@ -148,7 +148,7 @@ class HttpLimitsTest {
             first.write(new byte[200_000]);
             second.write(head);
             second.write(new byte[200_000]);
-            // Whose bytes come first is not ours to say; one of the two has to give way.
+            // The arrival order is nondeterministic; one of the two must be rejected.
             first.socket.setSoTimeout(100);
             second.socket.setSoTimeout(100);
             await().until(() -> refused(first) || refused(second));
@@ -179,14 +179,15 @@ class HttpLimitsTest {
             var answer = get("/receive?wait=60s");
             assertThat(answer.status()).isEqualTo(429);
             assertThat(answer.header("Retry-After")).isEqualTo("1");
-            await().until(() -> http.underWay() == 3); // the refused one is over a moment after its answer was read
+            await().until(() ->
+                    http.underWay() == 3); // the rejected request completes shortly after its response is read
             assertThat(get("/queues").status()).isEqualTo(200);
         } finally {
             for (RawHttp client : waiting) {
                 client.close();
             }
         }
-        // Their places are free again when they hang up.
+        // Disconnecting frees their slots.
         await().until(() -> http.underWay() == 0);
         try (RawHttp next = begin("GET /receive?wait=60s")) {
             await().until(() -> node.waiting("default") == 1);
@@ -234,7 +235,7 @@ class HttpLimitsTest {
         }
     }
 
-    /** The server pauses in a burst, and must go on after it, however the connections ended. */
+    /** The server stops accepting during a burst, and must resume afterwards, however the connections ended. */
     @Test
     void afterManyBurstsOfConnectionsTheNextIsServed() throws Exception {
         start(l -> connections(l, 40));
@@ -266,10 +267,10 @@ class HttpLimitsTest {
                 case 4 -> client.write("GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
                 case 5 -> client.socket.shutdownOutput();
                 case 6 -> client.close();
-                default -> {} // silent
+                default -> {} // stay idle
             }
         } catch (IOException e) {
-            assertThat(e).as("it had to make room").isInstanceOf(java.net.SocketException.class);
+            assertThat(e).as("it was evicted").isInstanceOf(java.net.SocketException.class);
         }
     }
 
@@ -284,7 +285,7 @@ class HttpLimitsTest {
                 endless.add(client);
                 assertThat(get("/queues").status()).isEqualTo(200);
             }
-            await("what made room is over").until(() -> http.underWay() <= 4);
+            await("evicted requests have completed").until(() -> http.underWay() <= 4);
         } finally {
             for (RawHttp client : endless) {
                 client.close();
@@ -313,7 +314,7 @@ class HttpLimitsTest {
     @Test
     void answersThatNobodyTakesAreBoundedAndCostNoMessage() throws Exception {
         start(l -> bodyMemory(l, 1 << 20));
-        // Larger than what the two machines hold for a client who does not read.
+        // Larger than the socket buffers.
         var large =
                 new EncodedMessage(0, new byte[12 << 20], "application/octet-stream", Map.of(), Instant.EPOCH, null);
         node.queue("large", PayloadCodec.raw()).sendAsync(large);
@@ -333,7 +334,7 @@ class HttpLimitsTest {
 
             node.queue("later", PayloadCodec.raw()).sendAsync(large);
             assertThat(waiting.read().status()).isEqualTo(429);
-            await("it is back in its place")
+            await("the message is returned")
                     .until(() -> node.queueStats("later").depth() == 1);
 
             node.queue("default", PayloadCodec.raw()).sendAsync(message("small"));

@@ -33,7 +33,7 @@ final class Https {
         }
     }
 
-    /** A server with TLS, to which {@link RawHttp} then speaks TLS. */
+    /** Returns a builder for an HTTPS server, and registers its address so that {@link RawHttp} uses TLS for it. */
     static HttpAdapterBuilder builder(RaftNode node) {
         String address = "localhost:" + FreePorts.one();
         ADDRESSES.add(address);
@@ -44,7 +44,7 @@ final class Https {
         return ADDRESSES.contains(address);
     }
 
-    /** For clients that trust {@link #AUTHORITY}. */
+    /** Returns a client context that trusts {@link #AUTHORITY}. */
     static SSLContext client() {
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** HTTPS on the port of the server, and what happens to those who come without it. */
+/** HTTPS on the server's port, and the handling of plain HTTP requests to it. */
 @Timeout(120)
 class HttpsTest {
     private static final String HELLO =
@@ -160,7 +160,7 @@ class HttpsTest {
         }
     }
 
-    /** Nothing is left of what began no request. */
+    /** Connections that never start a request must not leak. */
     @Test
     void aBrokenHandshakeEndsItsConnectionAlone() throws IOException {
         http = Https.builder(node).start();
@@ -199,7 +199,7 @@ class HttpsTest {
                         .start())
                 .withMessageContaining("no authentication");
         assertThatIllegalArgumentException()
-                .as("nobody needs a token yet")
+                .as("prefer() does not enforce tokens")
                 .isThrownBy(() -> HttpAdapter.builder(node)
                         .address(address)
                         .tls(Https.tls().prefer())

@@ -49,9 +49,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A node without a cluster, for what a real one does not do on command: fail in a chosen way, or say nothing. */
+/** A fake node, for behavior that a real one cannot produce on demand: failing in a chosen way, or never responding. */
 public final class InMemoryNode implements RaftNode {
-    /** Not the common pool: from JDK 25 on, its only thread on two cores may be the one that closes. */
+    /** Not the common pool: since JDK 25, its only thread on two cores may be the one that is closing the server. */
     private static final Executor THREADS = task -> new Thread(task, "in-memory").start();
 
     private final Map<String, Stored> queues = new TreeMap<>();
@@ -67,7 +67,7 @@ public final class InMemoryNode implements RaftNode {
     String lastJoin = "";
     String lastRemoved = "";
 
-    /** Each queue. */
+    /** The state of one queue. */
     private static final class Stored {
         final Deque<EncodedMessage> messages = new ArrayDeque<>();
         final Deque<CompletableFuture<EncodedMessage>> waiting = new ArrayDeque<>();
@@ -122,35 +122,35 @@ public final class InMemoryNode implements RaftNode {
                 removed);
     }
 
-    /** From now on everything fails like this; null: nothing does. */
+    /** Makes all further calls fail with this exception; null restores normal behavior. */
     synchronized void failWith(Throwable failure) {
         this.failure = failure;
     }
 
-    /** The next so many calls succeed, those after them fail like this. */
+    /** Lets the next {@code calls} calls succeed, and fails the later ones with this exception. */
     synchronized void failAfter(int calls, RuntimeException then) {
         failIn = calls;
         failure = then;
     }
 
-    /** From now on nothing is ever answered. */
+    /** Makes all further calls never complete. */
     synchronized void fallSilent() {
         silent = true;
     }
 
-    /** From now on takes are under way, until the future returned is done. */
+    /** Keeps further takes in flight until the returned future completes. */
     public synchronized CompletableFuture<Void> holdTakes() {
         return holdTakesAfter(0);
     }
 
-    /** As {@link #holdTakes()}, after so many that are done at once. */
+    /** Like {@link #holdTakes()}, but the first {@code calls} takes complete immediately. */
     synchronized CompletableFuture<Void> holdTakesAfter(int calls) {
         holdIn = calls;
         takes = new CompletableFuture<>();
         return takes;
     }
 
-    /** From now on what is put back is on its way, until the future returned is done. */
+    /** Keeps further returns of messages in flight until the returned future completes. */
     CompletableFuture<Void> holdReturns() {
         returns = new CompletableFuture<>();
         return returns;
@@ -160,7 +160,7 @@ public final class InMemoryNode implements RaftNode {
         return closedHandles;
     }
 
-    /** Receivers that wait on this queue. */
+    /** Returns the number of receivers waiting on this queue. */
     synchronized long waiting(String queue) {
         return stored(queue).waiting.stream().filter(f -> !f.isDone()).count();
     }
@@ -384,7 +384,7 @@ public final class InMemoryNode implements RaftNode {
             }
         }
 
-        /** Removed, and put back to the head if need be. */
+        /** Removed messages, which can be returned to the head of the queue. */
         private final class Taken implements TakenMessages<T> {
             private final List<EncodedMessage> messages;
 
@@ -427,7 +427,7 @@ public final class InMemoryNode implements RaftNode {
                     .toList();
         }
 
-        // What follows is tried on real nodes.
+        // The remaining methods are tested on real nodes.
 
         @Override
         public Delivery<T> lease() {
@@ -581,7 +581,7 @@ public final class InMemoryNode implements RaftNode {
         @Override
         public void awaitReady(Duration timeout) {}
 
-        /** As the real one: who waits ends, whose message is being removed gets it. */
+        /** Like a real handle: waiters fail, but a removal in flight still delivers its message. */
         @Override
         public void close() {
             List<CompletableFuture<EncodedMessage>> ended;

@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Clients that leave: each way to end, after each number of bytes that came behind the request, while the node waits for
- * a message, writes its answer, or has no leader. No message is lost, and none stays leased. On real nodes.
+ * Tests every way to disconnect, with every amount of pipelined data, while the node waits for a message, writes its
+ * response, or has no leader. No message may be lost or stay leased. Uses real nodes.
  */
 @Timeout(240)
 class LeavingClientsTest {
-    /** How a client ends, after which it reads nothing. */
+    /** How a client disconnects. It reads nothing afterwards. */
     private enum End {
         CLOSE {
             @Override
@@ -53,7 +53,7 @@ class LeavingClientsTest {
                 client.close();
             }
         },
-        /** It stays connected, as a machine does that lost its power. */
+        /** Leaves the connection open, like a machine that has lost power. */
         SILENCE {
             @Override
             void leave(RawHttp client) {}
@@ -62,12 +62,12 @@ class LeavingClientsTest {
         abstract void leave(RawHttp client) throws IOException;
     }
 
-    /** Nobody can know of silence before there is an answer that is not read. */
+    /** A silent client cannot be detected until it fails to read a response. */
     private static final Set<End> NOTICED = EnumSet.complementOf(EnumSet.of(End.SILENCE));
 
     private static final String NEXT = "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n";
 
-    /** What a client sent behind its request, with the request or a moment later. */
+    /** The data that a client pipelines after its request, either with it or shortly afterwards. */
     private static final Map<String, String> BEHIND = new TreeMap<>(Map.of(
             "nothing", "",
             "a byte", "\r",
@@ -95,10 +95,12 @@ class LeavingClientsTest {
         nodes.forEach(RaftNode::close);
     }
 
-    /** One cell of the table, with a queue of its own. */
+    /** One combination, with its own queue. */
     private record Visit(String queue, String verb, End end, String behind, boolean later) {}
 
-    /** @param toReadAnAnswer after which a client that does not read is given up */
+    /**
+     * @param responseTimeout the time after which a client that does not read is dropped
+     */
     private void standalone(Duration toReadAnAnswer) {
         nodes.add(RaftNode.temporary());
         http = serve(nodes.get(0))
@@ -107,7 +109,7 @@ class LeavingClientsTest {
                 .start();
     }
 
-    /** Two members, of which the second can be stopped. */
+    /** Starts two members, the second of which can be stopped. */
     private void pair() throws IOException {
         nodes.add(member(0).bootstrap().start());
         nodes.add(member(1).awaitJoin().start());
@@ -130,7 +132,7 @@ class LeavingClientsTest {
         nodes.get(0).awaitReady(Duration.ofSeconds(30));
     }
 
-    /** Every cell, each with a queue that has these messages. */
+    /** Returns every combination, each with a queue that holds these messages. */
     private List<Visit> table(Set<End> ends, List<String> messages) {
         var table = new ArrayList<Visit>();
         for (String verb : VERBS) {
@@ -168,13 +170,13 @@ class LeavingClientsTest {
         return client;
     }
 
-    /** When the node has noticed that the one before is gone. */
+    /** Sends the request once the node has noticed that the previous client is gone. */
     private RawHttp askAlone(Visit visit, String parameters) throws IOException {
         await().until(() -> http.underWay() == 0);
         return ask(visit, parameters);
     }
 
-    /** All clients ask, and when all wait, they leave. */
+    /** Sends all requests, and disconnects once all of them are waiting. */
     private void askAndLeave(List<Visit> table, String parameters) throws IOException {
         var clients = new ArrayList<RawHttp>();
         for (Visit visit : table) {
@@ -185,7 +187,7 @@ class LeavingClientsTest {
         }
     }
 
-    /** The cells whose queue has not all its messages ready in the end. */
+    /** Returns the combinations whose queue does not have all its messages ready. */
     private Map<String, String> missing(List<Visit> visits, int messages) {
         var missing = new TreeMap<String, String>();
         for (Visit visit : visits) {
@@ -220,7 +222,8 @@ class LeavingClientsTest {
         standalone(Duration.ofMillis(100));
         List<String> large =
                 Stream.of("a", "b", "c", "d").map(each -> each.repeat(900_000)).toList();
-        // One after the other, with answers of megabytes: so each way to leave comes with one of the verbs, in turn.
+        // Sequential, with responses of megabytes, so the verbs alternate instead of being combined with every
+        // disconnect.
         List<Visit> table = table(EnumSet.allOf(End.class), List.of());
         int half = table.size() / VERBS.size();
         for (int i = 0; i < half; i++) {
@@ -247,7 +250,7 @@ class LeavingClientsTest {
         allIsThere(table, 1);
     }
 
-    /** The release of a lease of hours has to outlast an outage: here one of a little more than a minute. */
+    /** Releasing a lease of hours must outlast an outage, here of just over a minute. */
     @Test
     @Tag("campaign")
     void whileItsAnswerIsWrittenAndTheLeaderIsGoneForLong() throws Exception {
@@ -276,7 +279,7 @@ class LeavingClientsTest {
         allIsThere(visits, 4);
     }
 
-    /** The next request may come early: it is answered in its turn, also if there are more than the watch can see. */
+    /** Pipelined requests are served in order, even if they overflow the disconnect watcher's buffer. */
     @Test
     void whoStaysGetsEveryAnswer() throws IOException {
         standalone(Duration.ofMillis(500));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client in any language repeats what had no answer, without keys. */
+/** A client in any language can safely retry numbered requests, without idempotency keys. */
 class NumberedRequestTest {
     private static final String SESSION = "5a0f5d0e-4c1b-4f5e-9d59-0a4f8e0c7b11";
     private static final String SESSION_OVER = "may-have-been-applied:session-over";
@@ -55,12 +55,12 @@ class NumberedRequestTest {
                 .contains("3");
         assertThat(request(send, SESSION, "4", "b").text()).contains("\"id\":\"4\"");
         assertThat(request("DELETE /queues/orders/messages", SESSION, "3", "").text())
-                .as("a late copy purges nothing")
+                .as("a delayed duplicate purges nothing")
                 .contains(SESSION_OVER);
         assertThat(lone.queue().size()).isEqualTo(1);
     }
 
-    /** A late copy must not store what its client was told is not stored. */
+    /** A delayed duplicate must not store a message that its client was told was not stored. */
     @Test
     void aRefusalIsAnAnswerToo() throws IOException {
         String send = "POST /queues/orders/messages";
@@ -72,7 +72,7 @@ class NumberedRequestTest {
         assertThat(request(send, SESSION + "-2", "1", "a").status()).isEqualTo(201);
     }
 
-    /** Other answers of this status are repeated with the same number, which here would never end. */
+    /** Clients retry other 429 responses with the same number, which here would loop forever. */
     @Test
     void aFullTableOfKeysIsAsFinalAsAFullQueue() throws IOException {
         lone.replica.nextResult.set(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
@@ -119,7 +119,7 @@ class NumberedRequestTest {
         assertThat(request(line, SESSION, "2", "").status()).isEqualTo(200);
     }
 
-    /** On a full disk, the failure counts without its text. */
+    /** On a full disk, the failure is recorded without its error text. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aNackHasItsFirstAnswerWhateverTheDiskDoesMeanwhile(boolean fullAtFirst) throws Exception {
@@ -142,7 +142,7 @@ class NumberedRequestTest {
         assertThat(lone.node.queue(CommentRoutes.QUEUE, String.class).size()).isEqualTo(1);
     }
 
-    /** Whoever numbers a request will repeat it. */
+    /** A client that numbers a request will retry it. */
     @Test
     void aRequestThatWouldBeAppliedAgainTakesNoNumber() throws IOException {
         lone.queue().send("first");
@@ -167,10 +167,10 @@ class NumberedRequestTest {
         assertThat(request(send, "short", "1", "a").status()).isEqualTo(400);
         assertThat(request(send, SESSION, "0", "a").status()).isEqualTo(400);
         assertThat(request(send, SESSION, "7", "a").text())
-                .as("a session begins with 1, and no repetition helps")
+                .as("a session starts at 1, and retrying does not help")
                 .contains(SESSION_OVER);
         assertThat(request(send + ":batch", SESSION, "1", "[]").status())
-                .as("an empty batch would begin no session")
+                .as("an empty batch would not start a session")
                 .isEqualTo(400);
         assertThat(lone.queue().size()).isZero();
     }

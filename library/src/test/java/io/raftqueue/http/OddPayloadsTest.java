@@ -14,8 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * JSON that usual parsers refuse comes as {@code payloadBase64}: so one such message does not make its neighbours, and
- * their receipts, unreadable. On a real node.
+ * JSON that common parsers reject is delivered as {@code payloadBase64}, so that one such message does not make the
+ * other messages and receipts of the response unreadable. Uses a real node.
  */
 class OddPayloadsTest {
     private static final List<String> ODD = List.of(
@@ -35,7 +35,7 @@ class OddPayloadsTest {
             "1".repeat(309),
             "[1e308,-1E-999,0.1,12345678901234567890,\"1E400\"]");
 
-    /** Half an emoji, and what a payload has instead. */
+    /** JSON with an unpaired surrogate, mapped to its sanitized form. */
     private static final Map<String, String> HALVES = Map.of(
             "{\"note\":\"Thanks \\ud83d\"}", "{\"note\":\"Thanks \\ufffd\"}",
             "{\"note\":\"\\ude00 Thanks\"}", "{\"note\":\"\\ufffd Thanks\"}",
@@ -60,7 +60,7 @@ class OddPayloadsTest {
         return new ObjectMapper().readTree(answer.body()).path("messages");
     }
 
-    /** Programs that read payload go on working, and who needs every character has it. */
+    /** Programs that read payload keep working, and payloadBase64 has the exact bytes. */
     @Test
     void halfAnEmojiIsReplacedInThePayload() throws IOException {
         for (Map.Entry<String, String> half : HALVES.entrySet()) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The description of the HTTP interface has all that is served, and nothing else. */
+/** The OpenAPI document describes exactly what the server serves. */
 class OpenApiTest {
     private static final Pattern KNOWN = Pattern.compile("parameter .*nope.* is not known here(?:; known: ([^\"]*))?");
 
@@ -62,7 +62,7 @@ class OpenApiTest {
         Map<String, Set<String>> served = new HashMap<>();
         routes.served().forEach((path, methods) -> {
             Set<String> described = new TreeSet<>(methods);
-            described.remove("HEAD"); // is GET without the body
+            described.remove("HEAD"); // HEAD is GET without the body
             served.put(path, described);
         });
 
@@ -75,7 +75,7 @@ class OpenApiTest {
         assertThat(described).isEqualTo(served);
     }
 
-    /** A request with a parameter that is not known is told those that are. */
+    /** Relies on the error for an unknown parameter, which lists the known ones. */
     @Test
     void everyParameterIsDescribed() throws IOException {
         for (String path : names(description.path("paths"))) {
@@ -125,7 +125,7 @@ class OpenApiTest {
         assertThat(names(schemas.path("Member").path("properties"))).isEqualTo(names(json("/members/node01")));
     }
 
-    /** Clients that were generated before {@link #answersMayHaveMoreFields} refuse an answer with any other field. */
+    /** Clients generated before {@link #responsesAllowAdditionalProperties} reject a response with any other field. */
     @Test
     void aQueueHasNoMoreFieldsThanReleasedClientsKnow() throws IOException {
         JsonNode queue = json("/queues/orders");
@@ -137,7 +137,7 @@ class OpenApiTest {
                         + " maxMessages maxRetryDelay paused retryDelay timeToLive");
     }
 
-    /** Some generated clients fail at a field that is not described, and a later release may have one. */
+    /** Some generated clients fail on an undescribed field, which a later release may add. */
     @Test
     void answersMayHaveMoreFields() {
         var checked = new TreeSet<String>();
@@ -163,7 +163,7 @@ class OpenApiTest {
         }
     }
 
-    /** Tools show these, and people send them as they stand. */
+    /** Tools display the examples, and users send them unchanged. */
     @Test
     void everyExampleOfABodyIsAccepted() throws IOException {
         int sent = 0;
@@ -174,7 +174,7 @@ class OpenApiTest {
                     if (type.getValue().path("schema").has("$ref")) {
                         example = resolved(type.getValue().path("schema")).path("example");
                     }
-                    // These name a receipt and a node of another cluster.
+                    // These examples name a receipt and a node of another cluster.
                     if (!example.isMissingNode() && !path.equals("/join") && !path.endsWith("deliveries:ack")) {
                         assertAccepted(operation.path("operationId").asText(), path, type.getKey(), example);
                         sent++;

@@ -4,7 +4,7 @@ import io.raftqueue.RaftNode;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
-/** What holds for clients that leave, are slow or too many holds over TLS, too. */
+/** Runs the disconnect, slow-client and overload tests over TLS. */
 class OverTlsTest {
     @Nested
     class Gone extends GoneClientsTest {
@@ -22,7 +22,7 @@ class OverTlsTest {
             return Https.builder(node);
         }
 
-        /** No test here: it is about the leader, and takes more than a minute. */
+        /** Disabled: it tests leader loss, not TLS, and takes over a minute. */
         @Override
         void whileItsAnswerIsWrittenAndTheLeaderIsGoneForLong() {}
     }
@@ -43,7 +43,10 @@ class OverTlsTest {
             return Https.builder(node);
         }
 
-        /** No test here: TLS takes the clients so long that some leave after their answer. {@link Gone} has it exactly. */
+        /**
+         * Disabled: TLS slows the clients so much that some disconnect after their response. {@link Abandoned} covers
+         * this deterministically.
+         */
         @Override
         void clientsThatLeaveBeforeTheirAnswerCostNothing() {}
     }
@@ -56,11 +59,11 @@ class OverTlsTest {
             return Https.builder(node);
         }
 
-        /** No test here: below TLS it is the same, and {@link HttpsTest} has nonsense instead of TLS. */
+        /** Disabled: the behavior inside TLS is the same, and {@link HttpsTest} covers corrupt handshakes. */
         @Override
         void nonsenseOnTheWireLeavesNothingBehind() {}
 
-        /** No test here: thousands of handshakes take a minute. */
+        /** Disabled: thousands of handshakes take a minute. */
         @Override
         void afterManyBurstsOfConnectionsTheNextIsServed() {}
     }

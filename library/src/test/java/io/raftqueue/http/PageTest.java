@@ -79,7 +79,7 @@ class PageTest {
     static void stop() {
         HTTPS.forEach(HttpAdapter::close);
         NODES.forEach(RaftNode::close);
-        HTTPS.clear(); // a test that failed is run again in this JVM
+        HTTPS.clear(); // a failed test is rerun in the same JVM
         NODES.clear();
         if (chromium != null) {
             chromium.close();
@@ -208,11 +208,11 @@ class PageTest {
         page.getByLabel("maxMessages").fill("1");
         button(page, "Save").click();
         assertThat(page.locator("#said")).hasText("Changed maxMessages.");
-        assertThat(page.locator(".troubles")).containsText("mails is full: sends are refused");
+        assertThat(page.locator(".troubles")).containsText("mails is full: sends are rejected");
         assertThat(NODES.get(0).queueStats("mails").settings().maxMessages()).isEqualTo(1);
     }
 
-    /** As over a slow line, or from a node that is very busy. */
+    /** Simulates a slow link or a very busy node. */
     @Test
     void answersThatTakeSecondsAreShown() {
         Page page = open("#/?filter=far");
@@ -226,7 +226,7 @@ class PageTest {
         assertThat(page.locator(".live")).hasText("live");
     }
 
-    /** From the filter to the body of a message and a question, without a mouse. */
+    /** Navigates from the filter to a message body without a mouse. */
     @Test
     void theKeyboardAloneIsEnough() {
         queue("by-keyboard").send("typed");
@@ -251,7 +251,10 @@ class PageTest {
         return (Boolean) page.evaluate("selector => document.activeElement.matches(selector)", selector);
     }
 
-    /** Only rows in sight are elements, and the last one can be reached. Later than others, because 1,000 queues are all. */
+    /**
+     * Only visible rows are rendered, and the last row is reachable. Runs late, because it nearly reaches the limit of
+     * 1,000 queues.
+     */
     @Test
     @Order(Integer.MAX_VALUE - 1)
     void aThousandQueuesAreDrawnAsTheyComeIntoSight() {
@@ -283,14 +286,14 @@ class PageTest {
                         .isVisible();
                 assertThat(Chromium.serious(page)).as(path + " " + colors).isEmpty();
                 assertThat(page.evaluate("document.documentElement.scrollWidth <= innerWidth"))
-                        .as("it is no wider than the screen")
+                        .as("the page does not scroll horizontally")
                         .isEqualTo(true);
                 page.close();
             }
         }
     }
 
-    /** What a token does not allow is not offered. */
+    /** Actions that the token does not allow are hidden. */
     @Test
     void aTokenIsAskedForAndItsRoleDecides() throws IOException {
         queue("guarded").send("a");
@@ -306,7 +309,7 @@ class PageTest {
             assertThat(page.locator("[role=alert]")).containsText("this token is not in the access file");
             page.getByLabel("Token").fill("rq_\u2026");
             button(page, "Open").click();
-            assertThat(page.locator(".troubles")).hasCount(0); // such as: the node does not answer
+            assertThat(page.locator(".troubles")).hasCount(0); // such as "the node is not responding"
             page.getByLabel("Token").fill(token);
             button(page, "Open").click();
             assertThat(page.locator("table.queues tbody th")).hasText("guarded");
@@ -327,7 +330,7 @@ class PageTest {
         }
     }
 
-    /** The last one, because it stops two of the nodes. */
+    /** Runs last, because it stops two of the nodes. */
     @Test
     @Order(Integer.MAX_VALUE)
     void aNodeDiesAndThePageSaysSo() {
@@ -337,7 +340,7 @@ class PageTest {
         HTTPS.get(2).close();
         NODES.get(2).close();
         assertThat(page.locator(".troubles"))
-                .containsText("node03 is not reached: one more failure stops the queue", soon);
+                .containsText("node03 is unreachable: one more failure stops the queue", soon);
 
         HTTPS.get(0).close();
         assertThat(page.locator(".troubles")).containsText("node01 has not answered since", soon);

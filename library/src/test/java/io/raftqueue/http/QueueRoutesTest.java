@@ -131,7 +131,7 @@ class QueueRoutesTest {
         RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), body);
         RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), "hi".getBytes());
 
-        // Never popped and dropped: /recieve shows it as what it is, too.
+        // The message is never dropped: /recieve also returns it with its content type.
         assertThat(request("GET /recieve", List.of(), null).text())
                 .isEqualTo("{\"Data\":{\"contentType\":\"application/octet-stream\",\"payloadBase64\":\"/wAB\"}}\n");
         assertThat(request("GET /recieve", List.of(), null).text())

@@ -10,15 +10,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** HTTP by hand over a socket: what a well-behaved client library does not let a test say. */
+/** A raw HTTP client, for requests that a well-behaved client library would not send. */
 public final class RawHttp implements AutoCloseable {
-    /** Below TLS, if there is some: closing it is what happens when a client is killed. */
+    /** The socket underneath TLS, if any. Closing it simulates a killed client. */
     final Socket raw = new Socket();
 
     public final Socket socket;
     private final InputStream in;
 
-    /** An answer, its head as it stood. */
+    /** A response, with its head as received. */
     public record Answer(int status, List<String> head, byte[] body) {
         public String text() {
             return new String(body, StandardCharsets.UTF_8);
@@ -44,13 +44,13 @@ public final class RawHttp implements AutoCloseable {
         in = new java.io.BufferedInputStream(socket.getInputStream());
     }
 
-    /** One request such as {@code GET /path} on a connection of its own, with a text or none. */
+    /** Sends one request, such as {@code GET /path}, on a new connection. The body may be null. */
     public static Answer once(String address, String request, String body) throws IOException {
         return once(
                 address, request + " HTTP/1.1", List.of(), body == null ? null : body.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** One request on a connection of its own; the head is made from the lines, {@code Host} is added. */
+    /** Sends one request on a new connection, adding {@code Host} unless it is given. */
     public static Answer once(String address, String requestLine, List<String> headers, byte[] body)
             throws IOException {
         try (var http = new RawHttp(address)) {
@@ -86,7 +86,7 @@ public final class RawHttp implements AutoCloseable {
         return read(false);
     }
 
-    /** The next answer; null when the connection ended instead. */
+    /** Reads the next response; returns null if the connection closed instead. */
     public Answer read(boolean headOnly) throws IOException {
         var head = new ByteArrayOutputStream();
         while (!endsHead(head.toByteArray())) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is stored of a body that its sender may have meant otherwise, and what the answer says about it. On a real node. */
+/** How ambiguous bodies are stored, and what the {@code Read-As} header reports about them. Uses a real node. */
 class ReadAsTest {
     private final RaftNode node = RaftNode.temporary();
     private final HttpAdapter http =
@@ -31,13 +31,13 @@ class ReadAsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-        messages       | application/json         | {"a":NaN}                       | bytes; note="delivered as payloadBase64, because it is no JSON: Non-standard token 'NaN'
-        messages       | application/json         | "half \\ud83d"                  | json; note="it has half a surrogate pair
+        messages       | application/json         | {"a":NaN}                       | bytes; note="delivered as payloadBase64, because it is not JSON: Non-standard token 'NaN'
+        messages       | application/json         | "half \\ud83d"                  | json; note="it has an unpaired surrogate
         messages       | text/plain;charset=UTF-8 | [1]                             | text; note="it is JSON: with Content-Type: application/json
         messages       | text/plain;charset=UTF-8 | 17                              | text
         messages       | text/plain               | {"a":1}                         | text
         messages       | image/png                | {"a":1}                         | bytes
-        messages:batch | application/json         | [{"payload":"x","key":"A-1"}]   | payloads; note="each element is a payload as a whole; to give a payload with key
+        messages:batch | application/json         | [{"payload":"x","key":"A-1"}]   | payloads; note="each element is a payload as a whole; to add a key
         messages:batch | application/json         | [{"load":"x","key":"A-1"},2]    | payloads
         messages:batch | application/json         | {"messages":[{"payload":"x"}]}  | messages
         """)

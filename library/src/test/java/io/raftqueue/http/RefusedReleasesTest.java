@@ -22,8 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Leased messages whose answer did not arrive are released, also if the node cannot do that at once. On a real node,
- * except for its first answers to a release.
+ * Leased messages whose response was not delivered are released, even if the first attempts fail. Uses a real node,
+ * with injected failures for the first releases.
  */
 class RefusedReleasesTest {
     private final Queue<RuntimeException> refusals = new ArrayDeque<>(

@@ -6,7 +6,7 @@ import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.http.server.Routes;
 
-/** The routes that a server registers, without a server. */
+/** Builds the routing table of the REST API without starting a server. */
 final class RestApiRoutes {
     private RestApiRoutes() {}
 

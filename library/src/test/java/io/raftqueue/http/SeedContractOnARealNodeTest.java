@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The same contract on a node with a log, a state and Raft behind it. */
+/** Runs the same contract against a real node, with a log, a state machine and Raft. */
 @Tag("slow")
 class SeedContractOnARealNodeTest extends SeedContractTest {
     @Override

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The seed's HTTP contract, byte for byte. */
+/** The comment API matches the HTTP contract of the original Go program, byte for byte. */
 class SeedContractTest {
     private static final String SAMPLE = "{\"timestamp\": \"2022-05-15T17:19:09Z\", \"author\": \"John Doe\","
             + " \"content\": \"This is a sample comment.\"}";

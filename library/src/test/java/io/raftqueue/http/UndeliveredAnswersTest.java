@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Messages whose answer did not reach its client whole are in their old places again. On a real node. */
+/** Messages whose response was not delivered completely return to their original positions. Uses a real node. */
 @Timeout(180)
 class UndeliveredAnswersTest {
     private final RaftNode node = RaftNode.temporary();
@@ -65,7 +65,7 @@ class UndeliveredAnswersTest {
     void aClientThatOnlyHasNothingMoreToSayIsAnswered() throws IOException {
         send(4);
         try (RawHttp first = receive("max=1")) {
-            first.read(); // a new JVM takes long for it, and who closes its side meanwhile is told so instead
+            first.read(); // warm-up: a cold JVM is so slow that a client that half-closes would be rejected instead
         }
         try (RawHttp halfClosed = receive("max=2")) {
             halfClosed.socket.shutdownOutput();

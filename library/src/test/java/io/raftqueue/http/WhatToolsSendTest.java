@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Requests as curl, fetch, PowerShell and others make them, replayed byte for byte on every route. The requests, and what
- * each has to get, are in {@code requests/}. On a real node.
+ * Replays requests recorded from curl, fetch, PowerShell and other tools byte for byte on every route of a real node.
+ * The requests and their expected outcomes are in {@code requests/}.
  */
 @Timeout(180)
 @Tag("slow")
@@ -35,7 +35,7 @@ class WhatToolsSendTest {
     private final HttpAdapter http =
             HttpAdapter.builder(node).address("localhost:0").start();
 
-    /** Of a message that nobody has received yet. */
+    /** The id of a message that has not been received yet. */
     private long lastId;
 
     @AfterEach
@@ -44,7 +44,7 @@ class WhatToolsSendTest {
         node.close();
     }
 
-    /** What one request gets on one route; {@code *} in the first two stands for anything. */
+    /** The expected outcome of one request on one route; {@code *} is a wildcard in the first two components. */
     private record Outcome(String request, String route, int status, String has) {
         boolean isOf(String name, String line) {
             return fits(request, name) && fits(route, line);
@@ -92,7 +92,7 @@ class WhatToolsSendTest {
         };
     }
 
-    /** The path with a queue that has a message, the receipt of a leased one, or the id of a ready one. */
+    /** Fills in the path with a non-empty queue, the receipt of a leased message, or the id of a ready one. */
     private String real(String path) {
         RaftQueue<Integer> queue = node.queue("q", Integer.class);
         QueueStats left = node.queueStats("q");
@@ -149,6 +149,6 @@ class WhatToolsSendTest {
             }
         }
         assertThat(wrong).isEmpty();
-        assertThat(used).as("no row is idle").containsAll(outcomes);
+        assertThat(used).as("every row is used").containsAll(outcomes);
     }
 }

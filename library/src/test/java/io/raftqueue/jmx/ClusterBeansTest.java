@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The beans of real nodes, which register themselves. */
+/** The beans that real nodes register automatically. */
 @Timeout(180)
 class ClusterBeansTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -74,7 +74,7 @@ class ClusterBeansTest {
         assertThat(server.queryNames(new ObjectName("io.raftqueue:*"), null)).isEmpty();
     }
 
-    /** What an operator sees in the directory. */
+    /** Returns the total size of the log segments in the directory. */
     private static long logFiles(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.toString().endsWith(".seg"))
@@ -97,7 +97,7 @@ class ClusterBeansTest {
             var slowest = new ArrayList<Map.Entry<String, Long>>();
             for (ObjectName bean : List.of(name(leader), orders(leader))) {
                 for (var attribute : server.getMBeanInfo(bean).getAttributes()) {
-                    long best = Long.MAX_VALUE; // a pause of the machine is not a wait of ours
+                    long best = Long.MAX_VALUE; // the best of three, to ignore pauses of the machine
                     for (int i = 0; i < 3; i++) {
                         long start = System.nanoTime();
                         server.getAttribute(bean, attribute.getName());

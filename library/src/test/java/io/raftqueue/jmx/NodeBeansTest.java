@@ -34,7 +34,7 @@ import javax.management.remote.JMXServiceURL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a console sees of a node and its queues. */
+/** The beans of a node and its queues, as a JMX console sees them. */
 class NodeBeansTest {
     private static final String NODE = "io.raftqueue:type=Node,node=node01";
     private static final String ORDERS = "io.raftqueue:type=Queue,node=node01,name=orders";
@@ -111,7 +111,7 @@ class NodeBeansTest {
         assertThat(attribute(NODE, "Summary")).isEqualTo("node01 Leader*");
     }
 
-    /** An operator who looks once gets an answer, and not the 0 of a counter that was never read before. */
+    /** The first read must return a rate, not 0 for lack of an earlier sample. */
     @Test
     void ratesAreRightAtTheFirstReading() throws Exception {
         lone.queue().send("a");
@@ -138,7 +138,7 @@ class NodeBeansTest {
         CompositeData held = ((CompositeData[]) invoke(ORDERS, "browse", 10))[0];
         assertThat(held.get("state")).isEqualTo("leased");
         assertThat(held.get("member")).isEqualTo("node01");
-        assertThat(invoke(ORDERS, "requeue", 1L)).isEqualTo("message 1 is ready again, in its old place");
+        assertThat(invoke(ORDERS, "requeue", 1L)).isEqualTo("message 1 is ready again, at its original position");
         assertThatThrownBy(() -> invoke(ORDERS, "requeue", 1L)).isInstanceOf(RuntimeMBeanException.class);
         assertThatThrownBy(() -> invoke(ORDERS, "delete", 2L)).isInstanceOf(RuntimeMBeanException.class);
         assertThat(invoke(ORDERS, "delete", 1L)).isEqualTo("message 1 is deleted, on all members");
@@ -177,7 +177,7 @@ class NodeBeansTest {
         assertThat(rows[1].getAll(new String[] {"key", "group", "headers"})).containsExactly("", "", "{}");
     }
 
-    /** An event comes when the change is in the log, and when a majority has it. */
+    /** The node raises one event when the change is appended, and another when it is committed. */
     @Test
     void aChangeOfMembersIsNotifiedOnce() throws Exception {
         var heard = new LinkedBlockingQueue<Notification>();
@@ -284,7 +284,7 @@ class NodeBeansTest {
         }
     }
 
-    /** A console passes null or an empty text for a field that was left empty. */
+    /** A console passes null or an empty string for a field that was left empty. */
     @Test
     void everyOperationSaysWhichArgumentIsMissing() throws Exception {
         lone.queue().send("a");
@@ -338,7 +338,7 @@ class NodeBeansTest {
         assertThatThrownBy(() -> lone.queue().send("b")).hasMessageContaining("queue orders is full");
         Notification full = heard.take();
         assertThat(full.getType()).isEqualTo("io.raftqueue.queue.full");
-        assertThat(full.getMessage()).isEqualTo("queue orders is full: sends are refused");
+        assertThat(full.getMessage()).isEqualTo("queue orders is full: sends are rejected");
         assertThat(full.getSource()).isEqualTo(new ObjectName(NODE));
         assertThat(heardOfQueue.take().getSource()).isEqualTo(new ObjectName(ORDERS));
         lone.replica.fail(new java.io.IOException("Input/output error"));

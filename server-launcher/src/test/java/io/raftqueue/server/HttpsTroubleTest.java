@@ -75,8 +75,7 @@ class HttpsTroubleTest {
                     .contains("this needs role browse for all queues, and client shop has only: send");
             Path another = certificates(folder.resolve("others"), Instant.now(), Instant.now());
             assertThat(status(http.address(), "--ca=" + another))
-                    .contains(
-                            "its certificate is of another CA than those that are trusted: give the ca.pem of its cluster by --ca");
+                    .contains("its certificate is from an untrusted CA: give the ca.pem of its cluster by --ca");
         }
     }
 

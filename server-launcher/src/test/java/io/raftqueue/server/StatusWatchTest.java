@@ -72,7 +72,7 @@ class StatusWatchTest {
     @Test
     void theWorstComesFirstAndWhatNodesAgreeOnIsSaidOnce() throws IOException {
         String away = "{'grave':true,'what':'node03 is not reached','cure':'Start it again.'}";
-        String slow = "{'grave':false,'what':'The disk of node01 is slow','cure':'Look what else writes to it.'}";
+        String slow = "{'grave':false,'what':'The disk of node01 is slow','cure':'Check what else is writing to it.'}";
         var view = new ClusterView(
                 members(false),
                 json("{'cluster':'3f2a','leader':'node01'}"),
@@ -83,7 +83,7 @@ class StatusWatchTest {
         assertThat(wrong(new StatusWatch(null, null, Duration.ZERO).round(view)))
                 .containsExactly(
                         "node03 is not reached. Start it again.",
-                        "The disk of node01 is slow. Look what else writes to it.",
+                        "The disk of node01 is slow. Check what else is writing to it.",
                         "The nodes run several releases: node02 0.2.0; node01 0.3.0. Finish the upgrade.");
     }
 
@@ -96,7 +96,7 @@ class StatusWatchTest {
         assertThat(wrong(new StatusWatch(null, null, Duration.ZERO).round(view)))
                 .startsWith(
                         "node01 does not serve: no leader",
-                        "node03 is not reached: one more failure stops the queue",
+                        "node03 is unreachable: one more failure stops the queue",
                         "sends are refused, receives go on: node02 is full")
                 .last()
                 .asString()
@@ -115,7 +115,7 @@ class StatusWatchTest {
             var client = new ClusterClient(List.of(HostPort.parse(http.address(), HostPort.Use.TO_REACH)), Login.NONE);
             JsonNode round = new StatusWatch(client, null, Duration.ZERO).round(ClusterView.look(client, threads));
             assertThat(wrong(round))
-                    .contains("orders is paused: 0 messages waiting. Resume when the workers may go on.");
+                    .contains("orders is paused: 0 messages waiting. Resume when the workers can continue.");
             assertThat(round.at("/members/0/diskFreeBytes").asLong()).isPositive();
         } finally {
             threads.shutdownNow();

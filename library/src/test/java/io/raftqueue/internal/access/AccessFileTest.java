@@ -115,14 +115,14 @@ class AccessFileTest {
             value = {
                 "shop | there is only a name",
                 "sh/op HASH send | name \"sh/op\" is not usable",
-                "shop send | the second word is no hash",
+                "shop send | the second word is not a hash",
                 "shop sha256:12 send | sha256: is followed by 2 characters",
                 "shop rq_shop send | write HASH in its place",
                 "shop HASH | add send, receive, browse or admin",
                 "shop HASH recieve | role \"recieve\" is unknown: the roles are send, receive, browse, admin",
                 "shop HASH send, | role \"\" is unknown",
                 "shop HASH send or/ders | queue \"or/ders\" is malformed",
-                "shop HASH send orders mails | several queues go with commas",
+                "shop HASH send orders mails | separate queues with commas",
                 "shop HASH send rate=fast | such as 100/s",
                 "shop HASH send rate=0/s | such as 100/s",
                 "mail HASH send | client mail has the token of client shop",
@@ -165,7 +165,7 @@ class AccessFileTest {
         List<String> tokens = IntStream.range(0, 40)
                 .parallel()
                 .mapToObj(i -> {
-                    synchronized (this) { // one process can hold a file's lock once
+                    synchronized (this) { // a process can hold the file lock only once
                         return add(file, "client" + i);
                     }
                 })
@@ -219,7 +219,7 @@ class AccessFileTest {
         assertThat(current.look()).isFalse();
         assertThat(current.list().client("rq_shop")).isNotNull();
 
-        for (String nothing : List.of("", "\n")) { // by a copy on a full disk, or a script whose variable was empty
+        for (String nothing : List.of("", "\n")) { // as after a copy on a full disk, or a script with an empty variable
             Files.writeString(file, nothing);
             assertThat(current.look()).isFalse();
             assertThat(current.look()).isFalse();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Against a server that answers with the bytes that a test gives it. */
+/** Tests the pool against a stub server that responds with canned bytes. */
 class ConnectionPoolTest {
     private static final int LONG = 60_000;
     private static final String HELLO = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
@@ -71,7 +71,7 @@ class ConnectionPoolTest {
                         client.getOutputStream().write(bytes.getBytes(ISO_8859_1));
                     } while (!closes);
                 } catch (IOException e) {
-                    // the client or the test has ended it
+                    // the client or the test closed the connection
                 }
                 ended.incrementAndGet();
             }
@@ -150,7 +150,10 @@ class ConnectionPoolTest {
         }
     }
 
-    /** As a proxy that wants certificates of clients. With TLS 1.3, a client hears of it only when it reads. */
+    /**
+     * Simulates a proxy that requires client certificates. With TLS 1.3, the client sees the rejection only on its
+     * first read.
+     */
     @Test
     void aHandshakeThatFailsLateHasSentNothing(@TempDir Path folder) {
         var authority = new TestAuthority("shop");
@@ -171,7 +174,7 @@ class ConnectionPoolTest {
         }
     }
 
-    /** Java calls each end of a connection a failed handshake while a later one is under way, or a ticket was of no use. */
+    /** The JDK reports any close as a failed handshake during a renegotiation, or after an unusable session ticket. */
     @Test
     void aHandshakeAfterTheRequestSaysNothingAboutIt(@TempDir Path folder) {
         var authority = new TestAuthority("shop");
@@ -203,7 +206,7 @@ class ConnectionPoolTest {
                 .hasMessageNotContaining("secret");
     }
 
-    /** Only the proxy hears of the name, which has an underscore as those of Docker Compose. */
+    /** Only the proxy sees the host name, which contains an underscore like Docker Compose names. */
     @Test
     void theProxyOfTheJvmIsUsed() throws Exception {
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
@@ -214,7 +217,7 @@ class ConnectionPoolTest {
             assertThat(get(plain, LONG, LONG)).isEqualTo("no");
             assertThatThrownBy(() -> get(secure, LONG, LONG))
                     .isInstanceOf(NotSentException.class)
-                    .hasMessageContaining("answers HTTP 403");
+                    .hasMessageContaining("responds with HTTP 403");
         }
         assertThat(requests)
                 .containsExactly("GET http://queue_1.invalid:3000/ HTTP/1.1", "CONNECT queue_1.invalid:3000 HTTP/1.1");

@@ -105,7 +105,7 @@ class ClusterClientTest {
 
         try (InputStream body = client(address).get("/backup").stream()) {
             assertThat(body.readNBytes(300_000)).hasSize(300_000);
-            assertThatThrownBy(body::read).hasMessageContaining("ended before the answer did");
+            assertThatThrownBy(body::read).hasMessageContaining("closed before the response was complete");
         }
     }
 

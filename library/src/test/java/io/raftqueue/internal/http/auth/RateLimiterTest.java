@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class RateLimiterTest {
     private final RateLimiter rates = new RateLimiter();
 
-    /** As when each job gets a token of its own. */
+    /** As when each job gets its own token. */
     @Test
     void namesThatNeverComeAgainAreForgotten() {
         long now = System.nanoTime();

@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What is wrong, in words. */
+/** The descriptions of node and queue health issues. */
 class HealthIssuesTest {
     private static List<String> ofNodes(String leader, boolean otherReachable, String sendsRefused) {
         return NodeHealth.of(InMemoryNode.status(Role.FOLLOWER, leader, List.of(), false, otherReachable, sendsRefused))
@@ -53,23 +53,23 @@ class HealthIssuesTest {
 
     @Test
     void aMemberIsAway() {
-        assertThat(ofNodes("node01", false, "")).contains("node02 is not reached: one more failure stops the queue");
+        assertThat(ofNodes("node01", false, "")).contains("node02 is unreachable: one more failure stops the queue");
         assertThat(ofNodes("node01", true, "")).noneMatch(what -> what.contains("node02"));
     }
 
     @Test
     void nobodyLeads() {
         assertThat(ofNodes(null, false, ""))
-                .contains("There is no leader: sends and receives wait, and node02 is not reached");
+                .contains("There is no leader: sends and receives are blocked, and node02 is unreachable");
     }
 
     @Test
     void disksAreFullAndTheCertificateEnds() {
         assertThat(ofNodes("node01", true, "nearly full disks: node02"))
                 .containsExactly(
-                        "Sends are refused, receives go on: nearly full disks: node02",
+                        "Sends are rejected, receives still work: nearly full disks: node02",
                         "The certificate of node01 expires soon");
-        assertThat(ofNodes("node01", true, "")).contains("The disk of node01 is nearly full: 0 MiB are free");
+        assertThat(ofNodes("node01", true, "")).contains("The disk of node01 is nearly full: 0 MiB free");
     }
 
     @Test
@@ -82,11 +82,11 @@ class HealthIssuesTest {
     @Test
     void aQueueIsFullPausedOrLeftAlone() {
         assertThat(ofQueues(Duration.ofMinutes(2), queue("full", 5, 0, 0, all -> all.maxMessages(5))))
-                .containsExactly("full is full: sends are refused");
+                .containsExactly("full is full: sends are rejected");
         assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1, 0, 0, all -> all.paused(true))))
                 .containsExactly("mails is paused: 1 message waiting");
         assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1_200, 0, 90_000, all -> all)))
-                .containsExactly("Nobody takes from mails: 1,200 messages waiting");
+                .containsExactly("No consumers on mails: 1,200 messages waiting");
         assertThat(ofQueues(Duration.ofSeconds(2), queue("mails", 1_200, 0, 90_000, all -> all)))
                 .isEmpty();
     }

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A body that came at once leaves the reads of its connection resumed. Whatever the client does next, it is served. */
+/**
+ * A body that arrives in one go leaves reads resumed on its connection. The client must be served whatever it does
+ * next.
+ */
 @Timeout(120)
 class RequestBodyTest {
     private static final int BUFFER = 16 << 10;
@@ -92,7 +95,7 @@ class RequestBodyTest {
         return request.append("0\r\n\r\n").toString();
     }
 
-    /** Asked on the I/O thread, so never in the middle of an event. */
+    /** Queries on the I/O thread, and thus never in the middle of an event. */
     private boolean readsAreResumed() {
         HttpServerConnection connection = connections.get(connections.size() - 1);
         return CompletableFuture.supplyAsync(
@@ -100,7 +103,10 @@ class RequestBodyTest {
                 .join();
     }
 
-    /** Sends a request with a body that no {@link DisconnectWatcher} looks after. It is answered when the node's lock is free. */
+    /**
+     * Sends a request with a body and without a {@link DisconnectWatcher}. It completes once the node's lock is
+     * released.
+     */
     private void waitsForTheNode(RawHttp client, String... headers) throws IOException {
         client.write(request("GET /queues/q/messages", "{}", headers));
         until(() -> server.underWay() == 1);
@@ -118,7 +124,7 @@ class RequestBodyTest {
                 .toList();
     }
 
-    /** Else the selector would report them again and again. */
+    /** Otherwise the selector would spin on them. */
     @Test
     void requestsThatComeWhileOneWaitsSuspendTheReadsAndAreAnsweredInOrder() throws IOException {
         try (var client = new RawHttp(server.address())) {
@@ -163,7 +169,8 @@ class RequestBodyTest {
             client.write(SEND + HEAD + rest);
             client.socket.shutdownOutput();
             var answer = client.read();
-            if (answer != null || rest.startsWith("Content-Length")) { // after broken chunks, Undertow hangs up
+            if (answer != null
+                    || rest.startsWith("Content-Length")) { // Undertow closes the connection after a truncated chunk
                 assertThat(answer.status()).isEqualTo(408);
             }
         }
@@ -181,7 +188,10 @@ class RequestBodyTest {
         }
     }
 
-    /** A body may end with the first read, the last one in a row, or a later one; and the next request may be behind it. */
+    /**
+     * A body may end at the first read, the last consecutive read, or a later one, and may be followed by a pipelined
+     * request.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void bodiesThatEndAtEachKindOfReadArriveWhole(boolean pipelined) throws IOException {
