@@ -15,9 +15,9 @@ import org.jgroups.protocols.raft.LogEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows a {@link SegmentedLog} by the interface of jgroups-raft, for {@code RaftHandle.log()}. (One class cannot implement
- * both, because their {@code votedFor()} return different types.) Read-only: the consensus writes that log, and would not know
- * of a change made here.
+ * Adapts a {@link SegmentedLog} to the interface of jgroups-raft, for {@code RaftHandle.log()}. (One class cannot
+ * implement both, because their {@code votedFor()} return different types.) Read-only: the consensus module writes that
+ * log, and would not notice a change made here.
  */
 final class EngineLog implements Log {
     private final SegmentedLog log;

@@ -14,7 +14,9 @@ import org.jgroups.raft.RaftHandle;
 import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 
-/** The JGroups channel of a node. Connecting it starts the node; closing it ends the node's threads and connections. */
+/**
+ * The JGroups channel of a node. Connecting it starts the node; closing it stops the node's threads and connections.
+ */
 public final class RaftChannel implements AutoCloseable {
     private static final String CLUSTER = "raftqueue";
 
@@ -22,7 +24,7 @@ public final class RaftChannel implements AutoCloseable {
         /** Starts the raft thread. */
         void start();
 
-        /** Returns when the raft thread has ended. */
+        /** Stops the Raft thread, and waits for it to terminate. */
         void stop();
 
         NodeStatus status();
@@ -50,7 +52,7 @@ public final class RaftChannel implements AutoCloseable {
         this.handle = new RaftHandle(channel, new AppliedState(node));
     }
 
-    /** The address of a node, made from its name, so that every node knows the leader's address. */
+    /** Returns a node's address, derived from its name so that every node knows the leader's address. */
     static ExtendedUUID address(String name) {
         byte[] id = name.getBytes(StandardCharsets.UTF_8);
         UUID uuid = UUID.nameUUIDFromBytes(id);
@@ -62,13 +64,13 @@ public final class RaftChannel implements AutoCloseable {
         channel.connect(CLUSTER);
     }
 
-    /** Tells the role listeners of jgroups-raft. They hear nothing after {@link Role#SHUTDOWN}. */
+    /** Notifies the role listeners of jgroups-raft. There are no notifications after {@link Role#SHUTDOWN}. */
     public void roleChanged(Role to) {
         raft.roleChanged(to);
     }
 
     /**
-     * The handle, if that type is asked for: who calls this need not know JGroups.
+     * Returns the handle if it has the requested type, so that callers need not depend on JGroups.
      *
      * @param callbacks runs its listeners, and completes its futures
      */

@@ -22,22 +22,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces the consensus of jgroups-raft in the protocol stack, where {@code RaftHandle} finds it. The original loses
- * acknowledged writes (library/docs/jgroups-raft.md). This class answers from the node's status, and
- * passes appends on.
+ * acknowledged writes (library/docs/jgroups-raft.md). This class serves queries from the node's status, and delegates
+ * appends to the node.
  */
 final class RaftProtocol extends RAFT {
     private final RaftChannel.Node node;
-    /** Not the list of the original, which must not change while its listeners are told. */
+    /** Replaces the superclass's list, which must not be modified during a notification. */
     private final List<RoleChange> listeners = new CopyOnWriteArrayList<>();
 
-    /** Runs the code of the program. On the raft thread, it would stop the node while it waits for anything. */
+    /** Runs application code, which would stall the node if it blocked on the Raft thread. */
     volatile Executor callbacks = Runnable::run;
 
-    /** Each change of role is told after the one before. */
+    /** Chains the notifications, so that role changes are delivered in order. */
     @GuardedBy("this")
     private CompletableFuture<?> told = CompletableFuture.completedFuture(null);
 
-    /** The consensus begins as a learner. */
+    /** The consensus module starts as a learner. */
     @GuardedBy("this")
     private io.raftqueue.Role last = io.raftqueue.Role.LEARNER;
 
@@ -54,7 +54,7 @@ final class RaftProtocol extends RAFT {
 
     @Override
     public void start() {
-        if (started.getAndSet(true)) { // a second raft thread would share what only one may use
+        if (started.getAndSet(true)) { // a second Raft thread would share single-threaded state
             throw new UnsupportedOperationException("a node starts once, by RaftNode.builder()");
         }
         node.start();
@@ -138,7 +138,7 @@ final class RaftProtocol extends RAFT {
         return node.status().role() == io.raftqueue.Role.LEADER;
     }
 
-    /** The address of the leader's channel, or null if no leader is known or this node has ended. */
+    /** The address of the leader's channel, or null if no leader is known or this node has stopped. */
     @Override
     public @Nullable Address leader() {
         NodeStatus status = node.status();
@@ -197,7 +197,7 @@ final class RaftProtocol extends RAFT {
         return lines.toString();
     }
 
-    /** Does nothing: the node has a cache, and this one would not learn of new entries. */
+    /** Does nothing: the node has its own cache, and this one would not see new entries. */
     @Override
     public void enableLogCache() {}
 
@@ -209,7 +209,7 @@ final class RaftProtocol extends RAFT {
     /** See {@link RaftChannel.Node#append}. */
     @Override
     public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, Options options) {
-        var answer = new CompletableFuture<byte[]>(); // not a dependent one, which would wrap the exception
+        var answer = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
         var unused = node.append(Arrays.copyOfRange(buffer, offset, offset + length))
                 .handleAsync(
                         (results, e) -> e == null ? answer.complete(results) : answer.completeExceptionally(e),
@@ -229,10 +229,10 @@ final class RaftProtocol extends RAFT {
     /** Not supported: in jgroups-raft, a read can commit entries that no majority has. */
     @Override
     public CompletableFuture<byte[]> getAsync(byte[] buffer, int offset, int length, Options options) {
-        throw new UnsupportedOperationException("reads go by RaftQueue: its depth() and browse() are linearizable");
+        throw new UnsupportedOperationException("read through RaftQueue: its depth() and browse() are linearizable");
     }
 
-    /** Not supported: a name does not say the address of a server, or which disk it has. */
+    /** Not supported: a name identifies neither a server's address nor its disk. */
     @Override
     public CompletableFuture<byte[]> addServer(String name) {
         throw new UnsupportedOperationException("use RaftNode.join(id, raftAddress): a name alone is not enough");
@@ -253,7 +253,7 @@ final class RaftProtocol extends RAFT {
         throw new UnsupportedOperationException("a node takes its snapshots itself, as its log grows");
     }
 
-    /** Programs for jgroups-raft set it, so the id that the node has is accepted. */
+    /** Accepts only the node's current id, because programs written for jgroups-raft set it. */
     @Override
     public RAFT raftId(String id) {
         if (!raft_id.equals(id)) {

@@ -1,12 +1,14 @@
 /**
  * The JGroups channel of a node; no other package imports JGroups. The channel has two protocols: {@code PeerTransport}
- * at the bottom carries frames of bytes, {@code RaftProtocol} above it replaces the {@code RAFT} of jgroups-raft. So a
- * {@code RaftHandle} works on a node: it shows the true state, and refuses by name what is not supported.
+ * at the bottom carries frames of bytes, and {@code RaftProtocol} above it replaces the {@code RAFT} of jgroups-raft.
+ * So a {@code RaftHandle} works on a node: it shows the real state, and rejects unsupported operations with an
+ * explanation.
  *
- * <p>No decision is made here. Consensus is {@code internal.consensus}, the connections are {@code internal.net}, and
- * the thread that owns both is {@code internal.replica}, known here as {@code RaftChannel.Node}.
+ * <p>This package is only an adapter. Consensus is in {@code internal.consensus}, the connections are in
+ * {@code internal.net}, and the thread that owns both is in {@code internal.replica}, known here as
+ * {@code RaftChannel.Node}.
  *
- * <p>Read {@code RaftChannel}, {@code RaftProtocol}, {@code EngineLog}. Every method may be called from any thread.
+ * <p>Read {@code RaftChannel}, {@code RaftProtocol}, {@code EngineLog}. All methods are thread-safe.
  * {@code EngineHandleTest} checks what a handle shows.
  */
 @NullMarked

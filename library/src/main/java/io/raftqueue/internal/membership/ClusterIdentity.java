@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The cluster of this node, and whether the node still has to join it. Owned by the raft thread. */
+/** Tracks which cluster this node belongs to, and whether it still has to join. Owned by the Raft thread. */
 public final class ClusterIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIdentity.class);
     private static final long SILENT_MILLIS = TimeUnit.SECONDS.toMillis(3);
-    /** Members send to each other at least every second, so an older cluster has reached this node by then. */
+    /** Members send to each other at least once a second, so an older cluster would have reached this node by then. */
     private static final long OLDER_CLUSTER_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
-    /** Between two ticks. A node that stood still longer has heard nobody meanwhile. */
+    /** The most listening time counted between two ticks: a node that stalled for longer received nothing meanwhile. */
     private static final long LISTENS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final LocalNode self;
@@ -34,19 +34,22 @@ public final class ClusterIdentity {
     private long refusedAt;
 
     private final LimitedWarnings refusals = new LimitedWarnings(5, LOG::warn);
-    /** Whether this node founded its cluster by {@code bootstrap()}, and had stored nothing there at its start. */
+    /** Whether this node created its cluster with {@code bootstrap()}, and had stored nothing in it at startup. */
     private boolean foundedAlone;
-    /** Whether the directory had no entry of a queue at this start. */
+    /** Whether the directory had no queue entry at startup. */
     private boolean startedEmpty;
 
-    /** The members without which this node begins a generation, until one of them had time to object; else null. */
+    /**
+     * The old configuration that this node leaves by starting a new generation, until its members have had time to
+     * object; otherwise null.
+     */
     private @Nullable Configuration left;
 
     private long listened;
     private long tickedAt;
     private boolean wasMember;
     private boolean removalConfirmed;
-    /** Whether it was removed while it joined. Then it waits until somebody else joins it. */
+    /** Whether this node was removed while it was joining. It then waits to be added explicitly. */
     private boolean turnedAway;
 
     ClusterIdentity(LocalNode self, Consensus consensus, SegmentedLog log, Membership.Replica replica) {
@@ -56,7 +59,7 @@ public final class ClusterIdentity {
         this.replica = replica;
     }
 
-    /** The first four hex digits of a cluster id, for people. */
+    /** Returns the first four hex digits of a cluster id, for display. */
     public static String brief(@Nullable UUID clusterId) {
         return clusterId == null ? "none" : clusterId.toString().substring(0, 4);
     }
@@ -70,13 +73,13 @@ public final class ClusterIdentity {
         return adopted != null ? adopted : self.identity().clusterId();
     }
 
-    /** Enters the cluster whose leader sent a message. On disk when this returns. */
+    /** Adopts the cluster whose leader sent a message. Durable when this returns. */
     void adopt(UUID clusterId) {
         self.adoptCluster().accept(clusterId);
         adopted = clusterId;
     }
 
-    /** This node founded a cluster. On disk when this returns. */
+    /** Records that this node has bootstrapped a cluster. Durable when this returns. */
     void founded(UUID clusterId) {
         self.adoptCluster().accept(clusterId);
         foundedAlone = self.begin() instanceof Begin.Bootstrap;
@@ -97,15 +100,15 @@ public final class ClusterIdentity {
         listened = 0;
     }
 
-    /** Whether an older cluster that has this node as a member would have called it by now. */
+    /** Whether an older cluster that has this node as a member would have contacted it by now. */
     boolean listenedLongEnough() {
         return listened >= OLDER_CLUSTER_NANOS;
     }
 
     /**
-     * Whether this node may be in the wrong cluster, if an older one also has it as a member. That is so as long as
-     * nothing was ever stored in its cluster, however often it started. A node that joined a cluster stays in it while
-     * there is a leader.
+     * Whether this node is in the wrong cluster if an older one also has it as a member. True as long as nothing was
+     * ever stored in its cluster, regardless of restarts. A node that joined a cluster stays in it while there is a
+     * leader.
      */
     boolean mayBeInWrongCluster() {
         return startedEmpty
@@ -113,20 +116,20 @@ public final class ClusterIdentity {
                 && replica.storesNothing();
     }
 
-    /** Whether the whole log is applied. Otherwise it may have a first message that is not applied yet. */
+    /** Whether the whole log is applied. Otherwise it may hold a first message that is not applied yet. */
     boolean everythingApplied() {
         return replica.appliedIndex() == log.lastIndex();
     }
 
     /**
-     * Whether a new cluster must not store anything yet. An older cluster with this node as a member may still send a
-     * message, and then the new cluster is given up.
+     * Whether a new cluster must not store anything yet. An older cluster with this node as a member may still make
+     * contact, in which case the new cluster is abandoned.
      */
     public boolean awaitsOlderCluster() {
         return (foundedAlone || left != null) && !listenedLongEnough();
     }
 
-    /** The members that may object to the generation that this node begins. */
+    /** Returns the former members that may object to this node's new generation. */
     List<Member> left() {
         return left == null
                 ? List.of()
@@ -150,13 +153,14 @@ public final class ClusterIdentity {
     }
 
     /**
-     * See {@link io.raftqueue.internal.log.DataDirectory#beginGeneration}. After a crash in between it is done again. A member
-     * of the old cluster asks the others first, because people may have recovered two of them. A backup has no such others.
+     * See {@link io.raftqueue.internal.log.DataDirectory#beginGeneration}. Repeated after a crash. A member of the old
+     * cluster checks with the others first, because an operator may have recovered two of them. A restored backup has
+     * no such peers.
      */
     private void beginGeneration() {
         UUID next = self.identity().clusterId();
         if (next != null && self.identity().begins()) {
-            Configuration old = StoredConfiguration.newest(log, 2); // this may not be its first try
+            Configuration old = StoredConfiguration.newest(log, 2); // this may not be the first attempt
             left = old != null && old.member(self.incarnation()) != null ? old : null;
             Consensus.goOnAlone(log, new Configuration(next, List.of(self.asVoter())), log.lastTime());
             log.sync();
@@ -178,8 +182,8 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Whether this node need not ask to join: it has a vote, is in contact with a leader, or was removed. A single
-     * message of an earlier leader is not enough, because the entry that added this node may have been lost with that
+     * Whether this node need not request to join: it is a voter, is in contact with a leader, or was removed. A single
+     * message from an earlier leader is not enough, because the entry that added this node may have been lost with that
      * leader.
      */
     boolean settled(long now) {
@@ -199,8 +203,8 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Whether this node was a member, and is none in the newest configuration, committed or not. A new node that still
-     * reads old configurations was not a member before.
+     * Whether this node was a member but is not in the latest configuration, committed or not. False for a new node
+     * that is still replaying old configurations.
      */
     public boolean leaving() {
         Configuration configuration = consensus.configuration();
@@ -212,7 +216,7 @@ public final class ClusterIdentity {
         return silent >= 0 && silent < SILENT_MILLIS;
     }
 
-    /** Handles the answer of a member to this node's request to join. */
+    /** Handles a member's response to this node's join request. */
     void joinAnswered(AdminAnswer answer, long now) {
         if (answer.outcome() == AdminAnswer.Outcome.UNKNOWN_MEMBER && leaving()) {
             confirmRemoved();
@@ -231,7 +235,9 @@ public final class ClusterIdentity {
         return turnedAway;
     }
 
-    /** @param reason why this node gets into no cluster; null if nothing is in its way */
+    /**
+     * @param reason why this node cannot join a cluster; null if there is no problem
+     */
     void stayOutside(@Nullable String reason, long now) {
         if (reason != null && !reason.equals(refusal)) {
             refusals.add(reason, now);
@@ -247,7 +253,7 @@ public final class ClusterIdentity {
         }
     }
 
-    /** Why the cluster refused this node, or null. The reason no longer holds once this node receives new entries. */
+    /** Returns why the cluster rejected this node, or null. The reason expires once this node applies new entries. */
     public @Nullable String refusal() {
         return replica.appliedIndex() == refusedAt ? refusal : null;
     }

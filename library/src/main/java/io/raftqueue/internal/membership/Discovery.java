@@ -24,21 +24,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a node with an empty directory gets into a cluster: it founds one, asks a member to add it, or waits. In a fixed
- * membership, the member whose name sorts first founds the cluster, after all others have answered that their
- * directories are empty too, and if no older cluster calls it: that may have grown, and go on without all nodes of this
- * membership. So members that lost their disks found no second cluster. Owned by the raft thread.
+ * Gets a node with an empty directory into a cluster: it bootstraps one, asks a member to add it, or waits. With a
+ * static membership, the member whose name sorts first bootstraps the cluster, once all others have reported empty
+ * directories and no older cluster has contacted it (that cluster may have grown, and may run without any node of this
+ * membership). So members that lost their disks do not bootstrap a second cluster. Owned by the Raft thread.
  */
 final class Discovery {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long JOIN_MILLIS = TimeUnit.SECONDS.toMillis(10);
     /**
-     * So long a node without data looks for its way as its start line says. Then it also goes where it is known: a
-     * cluster calls its members each second.
+     * For this long, a node without data follows only its startup settings. After that it also joins a cluster that
+     * knows it: a cluster contacts its members every second.
      */
     private static final long AS_TOLD_NANOS = TimeUnit.SECONDS.toNanos(3);
-    /** A founding needs answers that are not older. A home without a leader is reported after this time. */
+    /** Bootstrapping needs responses newer than this. A cluster without a leader is reported after this time. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private record Heard(UUID incarnation, HelloAnswer answer, long at) {}
@@ -49,28 +49,30 @@ final class Discovery {
     private final Peers peers;
     private final Supplier<UUID> uuids;
     private final BiConsumer<Configuration, Long> found;
-    /** The names of the other members of a fixed membership, by address. */
+    /** The names of the other members of a static membership, by address. */
     private final Map<String, String> others = new TreeMap<>();
 
     private final Map<String, Heard> heard = new TreeMap<>();
-    /** What is wrong with the nodes that are not those that this node expects, by address. */
+    /** Descriptions of unexpected nodes, by address. */
     private final Map<String, String> strangers = new TreeMap<>();
 
-    /** Whether a node of the fixed membership is in a cluster, and was asked to add this one. */
+    /** Whether a node of the static membership is in a cluster, and was asked to add this one. */
     private boolean joining;
 
-    /** The Raft address of the member through which this node joins; null if nobody named one. */
+    /** The Raft address of the member through which this node joins; null if none was given. */
     private @Nullable String through;
 
     private long pause = FIRST_PAUSE_NANOS;
     private long triedAt;
     private boolean tried;
-    /** When it began to look for a cluster. */
+    /** When discovery started. */
     private long since;
-    /** When this node last knew a leader, or began. */
+    /** When this node last knew a leader, or started. */
     private long ledAt;
 
-    /** @param found founds a cluster with this configuration, at this time */
+    /**
+     * @param bootstrap bootstraps a cluster with the given configuration, at the given time
+     */
     Discovery(
             LocalNode self,
             Consensus consensus,
@@ -96,7 +98,8 @@ final class Discovery {
     }
 
     void tick(long now) {
-        boolean leaderless = isMemberWithoutLeader() || cluster.leaving(); // then nobody tells it who leads now
+        boolean leaderless =
+                isMemberWithoutLeader() || cluster.leaving(); // a removed node is not notified of new leaders
         ledAt = leaderless && tried ? ledAt : now;
         if (cluster.settled(now) && !leaderless) {
             strangers.clear();
@@ -123,9 +126,9 @@ final class Discovery {
     }
 
     /**
-     * Looks for the other members if this node finds no leader, because they may all have new addresses. It tries those
-     * that it was started with and those in the newest configuration. A member that receives the message learns this
-     * node's address, and answers.
+     * Searches for the other members when there is no leader, because they may all have new addresses. Tries the
+     * addresses from the startup settings and from the latest configuration. A member that receives the message learns
+     * this node's address, and responds.
      */
     private void lookForMembers() {
         Set<String> addresses = new TreeSet<>(others.keySet());
@@ -161,7 +164,7 @@ final class Discovery {
         }
     }
 
-    /** Somebody told this node through which member to join. A node that was removed asks, too. */
+    /** Requests to join through the given member, on an operator's command. Also works for a removed node. */
     void askToJoin(String raftAddress, long now) {
         if (!cluster.settled(now) || cluster.leaving()) {
             through = raftAddress;
@@ -183,7 +186,7 @@ final class Discovery {
                         JOIN_MILLIS));
     }
 
-    /** Another node sent its name and cluster. */
+    /** Handles another node's name and cluster. */
     void heard(UUID who, HelloAnswer answer, long now) {
         if (isMemberWithoutLeader()) {
             heardInsteadOfMember(who, answer, now);
@@ -201,7 +204,7 @@ final class Discovery {
         } else if (expected != null && !asListed) {
             strangers.put(answer.raftAddress(), stranger(expected, answer));
             cluster.stayOutside(String.join("; ", strangers.values()), now);
-        } else if (asListed && cluster.id() == null) { // else the other one will join this node's cluster
+        } else if (asListed && cluster.id() == null) { // otherwise the other node will join this node's cluster
             heard.put(answer.raftAddress(), new Heard(who, answer, now));
             foundWithOthers(now);
         }
@@ -223,7 +226,7 @@ final class Discovery {
         }
     }
 
-    /** A member looks for a leader, and finds another disk, or another cluster, at the address of a member. */
+    /** Detects a different disk or cluster at a member's address, while this member is searching for a leader. */
     private void heardInsteadOfMember(UUID who, HelloAnswer answer, long now) {
         Configuration configuration = consensus.configuration();
         Member missing = configuration == null
@@ -253,7 +256,7 @@ final class Discovery {
                     + ", whose data this node has: " + remedy
                     + "; only if the other cluster took its place, start this node with an empty one";
         }
-        // This node may be the one that is behind: then the other one soon leads.
+        // This node may be the one that is behind: then the other one soon becomes leader.
         boolean lasts = now - ledAt >= PATIENCE_NANOS;
         return same || !lasts || consensus.member(who) != null || !missing.id().equals(answer.id())
                 ? null
@@ -261,7 +264,7 @@ final class Discovery {
                         + " back a newer backup of " + missing.id() + ", or one of another member";
     }
 
-    /** Which nodes must come before this one is in a cluster, for people; null if none is known. */
+    /** Describes the nodes that this one is waiting for to get into a cluster; null if none is known. */
     @Nullable
     String awaited() {
         if (through != null && cluster.id() == null) {
@@ -284,7 +287,7 @@ final class Discovery {
         return named(founder) + " to begin it, which needs an answer of each node";
     }
 
-    /** Why nothing can be sent there: the name is unknown, the port refuses, or nobody answers. */
+    /** Describes why the address is unreachable: an unknown host, a refused connection, or no response. */
     private String trouble(String raftAddress) {
         String trouble = peers.trouble(raftAddress);
         return trouble == null ? "" : " (" + trouble + ")";
@@ -307,12 +310,12 @@ final class Discovery {
                         + (answer.httpAddress().isEmpty() ? answer.raftAddress() : answer.httpAddress());
     }
 
-    /** Founds the cluster, if it is time. */
+    /** Bootstraps the cluster if all conditions are met. */
     private void foundWithOthers(long now) {
         boolean allEmpty = heard.keySet().equals(others.keySet())
                 && heard.values().stream().allMatch(h -> h.answer().clusterId() == null);
         if (!allEmpty) {
-            cluster.listenAnew(); // whoever comes with the last of them may be of an older cluster
+            cluster.listenAnew(); // an older cluster may come up together with the last of them
         }
         boolean mayFound = self.begin() instanceof Begin.Members && isFounder() && cluster.id() == null;
         if (!mayFound || !cluster.listenedLongEnough()) {
@@ -324,13 +327,13 @@ final class Discovery {
                 new Member(h.answer().id(), h.incarnation(), address, h.answer().httpAddress(), true)));
         Configuration first = new Configuration(uuids.get(), members);
         found.accept(first, now);
-        // If such a message is lost, the consensus still sends the log, with this entry, to every member.
+        // If this message is lost, the consensus module still replicates the entry to every member.
         others.keySet()
                 .forEach(address ->
                         peers.send(address, null, new InitialConfiguration(InternalEntryCodec.encode(first))));
     }
 
-    /** The first member of the fixed membership founded the cluster. */
+    /** Handles the initial configuration from the member that bootstrapped the static membership. */
     void founded(Configuration first, long now) {
         Member me = first.member(self.incarnation());
         if (cluster.id() == null

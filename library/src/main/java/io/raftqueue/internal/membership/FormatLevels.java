@@ -10,9 +10,9 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The highest level of commands that may be proposed. A member stops at a command that it does not know, so during a
- * rolling upgrade only commands are proposed that all members can read. For a member that is down, the last known level
- * counts. But levels that the log already has are always allowed. Owned by the raft thread.
+ * Tracks the highest format level of commands that may be proposed. A member stops at a command that it does not know,
+ * so during a rolling upgrade only commands that all members can read are proposed. For a member that is down, its last
+ * known level counts. Levels that are already in the log are always allowed. Owned by the Raft thread.
  */
 public final class FormatLevels {
     private final UUID self;
@@ -53,7 +53,7 @@ public final class FormatLevels {
         common = Math.max(smallest, reached);
     }
 
-    /** The highest level that every member is known to read. Callable from any thread. */
+    /** Returns the highest level that every member is known to read. Thread-safe. */
     public int common() {
         return common;
     }

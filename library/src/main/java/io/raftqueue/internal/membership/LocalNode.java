@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 /**
  * The settings with which this node was started.
  *
- * @param identity name and ids of its data directory
- * @param directory path of the data directory, for messages
+ * @param identity the name and ids of its data directory
+ * @param directory the path of the data directory, for messages
  * @param raftAddress where the other members reach it
  * @param httpAddress where clients reach it; empty if it does not serve HTTP
  * @param begin how a node with an empty directory gets into a cluster
- * @param adoptCluster stores which cluster the node entered
+ * @param adoptCluster persists the id of the cluster that the node has entered
  */
 public record LocalNode(
         NodeIdentity identity,

@@ -32,24 +32,24 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is in the cluster; the entry point of this package. Every message from another node arrives here; messages about
- * the log and the queue go on to the {@link Replica}. Owned by the raft thread, except for {@link #isPeer},
- * {@link #idOf} and {@link #formatLevel}.
+ * Manages cluster membership; the entry point of this package. Every message from another node arrives here; messages
+ * about the log and the queues are passed on to the {@link Replica}. Owned by the Raft thread, except for
+ * {@link #isPeer}, {@link #idOf} and {@link #formatLevel}.
  */
 public final class Membership {
     private static final long MOVE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** What this package needs of the replica above it. */
     public interface Replica {
-        /** A message for this incarnation, from a server of its cluster. */
+        /** Handles a message for this incarnation from a server of its cluster. */
         void received(UUID from, PeerMessage message);
 
-        /** This node founded its cluster, and its consensus started again. */
+        /** Called when this node has bootstrapped its cluster and restarted its consensus module. */
         void founded();
 
         void membersChanged();
 
-        /** The node has to stop; the reason is for people. */
+        /** Reports a fatal error, whose message is meant for operators: the node must stop. */
         void fatal(RuntimeException cause);
 
         long appliedIndex();
@@ -71,15 +71,18 @@ public final class Membership {
     private final MembershipChanges changes;
     private final FormatLevels formats;
     private final Refusals refusals;
-    /** A request that this node passes on to the leader for a node that is no member. */
+    /** A request that this node relays to the leader on behalf of a non-member. */
     private record PassedOn(UUID from, long requestId, String raftAddress) {}
 
     private final Set<PassedOn> passedOn = new HashSet<>();
 
-    /** The ids of the members of the newest configuration, and the leader, with an empty id if it is not among them; null before there is one. */
+    /**
+     * The ids of the members of the latest configuration and of the leader (empty if it is not among them); null until
+     * there is a configuration.
+     */
     private volatile @Nullable Map<UUID, String> known;
 
-    /** The leader that said last that this node is no member any more. */
+    /** The last leader that reported that this node is no longer a member. */
     private @Nullable UUID removedBy;
 
     private long announcedAt;
@@ -133,7 +136,7 @@ public final class Membership {
         return cluster;
     }
 
-    /** Why this node is in no cluster, or cannot take part in its own; null when nothing is known to be in its way. */
+    /** Returns why this node is in no cluster or cannot participate in its own; null if no problem is known. */
     public @Nullable String obstacle() {
         String refusal = cluster.refusal();
         String awaited = discovery.awaited();
@@ -152,12 +155,12 @@ public final class Membership {
         return reach;
     }
 
-    /** The joins and removals that callers of this node asked for. */
+    /** Returns the joins and removals requested through this node. */
     public MembershipRequests requests() {
         return requests;
     }
 
-    /** Looks for the cluster, and continues joins and removals. Call it regularly. */
+    /** Runs discovery, and advances joins and removals. Call it regularly. */
     public void tick(long now) {
         cluster.tick(now);
         cluster.left().forEach(member -> hello(member.raftAddress(), now));
@@ -167,19 +170,19 @@ public final class Membership {
         changes.tick(now);
     }
 
-    /** Asks the member at this Raft address to add this node, unless it has a vote. */
+    /** Asks the member at this Raft address to add this node, unless it is a voter. */
     public void askToJoin(String raftAddress, long now) {
         discovery.askToJoin(raftAddress, now);
     }
 
-    /** Tells the other members, at intervals, that this node is up, and whether its disk is nearly full. */
+    /** Periodically announces to the other members that this node is up, and whether its disk is nearly full. */
     public void tell(boolean storageFull, long now) {
         health.tick(consensus.configuration(), storageFull, now);
         announceMove(now);
         formats.update(consensus.configuration(), peers::formatLevel);
     }
 
-    /** Handles a message. Its sender may be anybody. */
+    /** Handles a message. The sender is not necessarily a member. */
     public void receive(Envelope e, long now) {
         if (e.sender().equals(self.incarnation())) {
             return;
@@ -259,15 +262,15 @@ public final class Membership {
         if ((consensus.leader() == null || cluster.leaving())
                 && !answer.leaderRaftAddress().isEmpty()
                 && Objects.equals(answer.clusterId(), cluster.id())) {
-            // The leader may be newer than all members that this node knows, and not know where this node is. If it
-            // removed this node, it says so.
+            // The leader may be newer than all members that this node knows, and may not know this node's address. If
+            // it has removed this node, it responds with that.
             peers.send(answer.leaderRaftAddress(), null, new Presence(health.full(self.incarnation(), now)));
         }
         discovery.heard(e.sender(), answer, now);
         changes.heard(e.sender(), answer, now);
     }
 
-    /** Founds a cluster with the configuration {@code first}. On disk when this returns. */
+    /** Bootstraps a cluster with the configuration {@code first}. Durable when this returns. */
     private void found(Configuration first, long now) {
         Consensus.bootstrap(log, first, 0);
         log.sync();
@@ -280,7 +283,7 @@ public final class Membership {
         return consensus.role() == RaftRole.LEADER;
     }
 
-    /** Members ask the leader for a join or removal themselves; for others, this node passes the request on. */
+    /** Handles a join or removal request. Members send theirs to the leader; this node relays those of non-members. */
     private void asked(UUID from, String id, String replyTo, Admin request, long now) {
         boolean joinsItself = request.kind() == Admin.Kind.JOIN && request.id().equals(id);
         if (peers.areVerified() && consensus.member(from) == null && !joinsItself) {
@@ -294,7 +297,7 @@ public final class Membership {
         }
         var one = new PassedOn(from, request.requestId(), request.raftAddress());
         if (!passedOn.add(one)) {
-            return; // it was asked again, and answers when it has an answer itself
+            return; // a retry: the response is sent when the first attempt completes
         }
         CompletableFuture<JoinOutcome> outcome = new CompletableFuture<>();
         long deadline = now + TimeUnit.MILLISECONDS.toNanos(request.timeoutMillis());
@@ -314,7 +317,7 @@ public final class Membership {
         }
     }
 
-    /** Who leads. A removed node no longer hears it from the consensus. */
+    /** Returns the leader. A removed node no longer learns it from the consensus module. */
     private @Nullable UUID leader() {
         UUID leader = consensus.leader();
         return removedBy != null && (leader == null || cluster.leaving()) ? removedBy : leader;
@@ -345,7 +348,7 @@ public final class Membership {
         }
     }
 
-    /** If this member has a new address, tells the leader until the configuration has it. */
+    /** If this member has a new address, announces it to the leader until the configuration contains it. */
     private void announceMove(long now) {
         Member me = consensus.member(self.incarnation());
         boolean moved = me != null
@@ -367,14 +370,14 @@ public final class Membership {
     }
 
     /**
-     * Whether this member has a new address that the cluster has not recorded. If the next member moved now, the two would
-     * not find each other. Callable from any thread.
+     * Whether this member has a new address that the cluster has not recorded. If another member moved now, the two
+     * would not find each other. Thread-safe.
      */
     public boolean isMoving() {
         return moving;
     }
 
-    /** The newest configuration changed, or was committed. */
+    /** Called when the latest configuration has changed or was committed. */
     public void configurationChanged(Configuration newest) {
         removedBy = newest.member(self.incarnation()) == null ? removedBy : null;
         cluster.configurationChanged(newest);
@@ -383,7 +386,7 @@ public final class Membership {
         replica.membersChanged();
     }
 
-    /** Another leader is known now, or none. */
+    /** Called when the known leader has changed, possibly to none. */
     public void leaderChanged() {
         notePeers();
     }
@@ -405,20 +408,20 @@ public final class Membership {
         }
     }
 
-    /** Whether that server is a member or the leader; true while no members are known. Callable from any thread. */
+    /** Whether that server is a member or the leader; true while no members are known. Thread-safe. */
     public boolean isPeer(UUID server) {
         Map<UUID, String> members = known;
         return members == null || members.containsKey(server);
     }
 
-    /** The id of a member, or null if it is not known. Callable from any thread. */
+    /** Returns the id of a member, or null if it is unknown. Thread-safe. */
     public @Nullable String idOf(UUID server) {
         Map<UUID, String> members = known;
         String id = members == null ? null : members.get(server);
         return id == null || id.isEmpty() ? null : id;
     }
 
-    /** Commands above this level must not be proposed: a member could not read them. Callable from any thread. */
+    /** Returns the highest level that may be proposed, because every member can read it. Thread-safe. */
     public int formatLevel() {
         return formats.common();
     }
@@ -450,7 +453,10 @@ public final class Membership {
         return member == null ? incarnation.toString() : member.id();
     }
 
-    /** For callers of a removed node, at once: the node does not become a member again by itself. */
+    /**
+     * Returns the exception for calls to a removed node. They fail immediately, because the node does not rejoin
+     * automatically.
+     */
     public static NoLeaderException removal(String node, Configuration members, @Nullable UUID leaderId) {
         Member leader = leaderId == null ? null : members.member(leaderId);
         String successors = (leader == null ? members.voters() : List.of(leader))

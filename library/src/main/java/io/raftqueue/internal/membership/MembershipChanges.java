@@ -22,20 +22,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out joins and removals on the leader, one server at a time (Raft thesis, 4.1). A new node is contacted, added
- * as a learner, and made a voter when it has the log. A member with a new disk is replaced. Each step starts from the
- * newest configuration, so a new leader can continue at any point. Owned by the raft thread.
+ * as a learner, and promoted to voter when it has caught up. A member with a new disk is replaced. Each step starts
+ * from the latest configuration, so a new leader can continue at any point. Owned by the Raft thread.
  */
 final class MembershipChanges {
     static final int MAX_MEMBERS = 7;
-    /** Most requests at a time. Others are told to try again. */
+    /** The maximum number of concurrent requests. Further requesters must retry. */
     static final int MAX_TASKS = 256;
-    /** A learner that lacks at most this many entries is made a voter. */
+    /** A learner that lags by at most this many entries is promoted. */
     static final long PROMOTION_LAG = 200;
 
-    /** Part of the answer to a join that a removal ended. The node that asked then asks no more. */
+    /**
+     * Part of the response to a join that a removal cancelled. The joining node, of any release, looks for this text
+     * and stops retrying.
+     */
     static final String REMOVED = "its removal was asked for after this join";
 
-    /** A node that joins asks again within this time. */
+    /** A joining node retries within this time. */
     private static final long ASKS_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long HELLO_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
@@ -45,7 +48,7 @@ final class MembershipChanges {
 
     private static final long PROMOTION_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Sends answers to the node that asked, which may be this one. */
+    /** Sends responses to the requester, which may be this node. */
     interface Answers {
         void send(UUID requester, String raftAddress, AdminAnswer answer);
     }
@@ -58,7 +61,10 @@ final class MembershipChanges {
     private final Answers answers;
     private final Reach reach;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
-    /** Joins that a removal ended. They may be sent again, if their answer was lost, and must not start again. */
+    /**
+     * The outcomes of cancelled joins and completed removals. They may be resent if their response was lost, and must
+     * not start again.
+     */
     private final Map<MembershipTask.Key, Verdict> ended = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<MembershipTask.Key, Verdict> eldest) {
@@ -66,13 +72,13 @@ final class MembershipChanges {
         }
     };
 
-    /** When nodes that had no vote yet were removed. Their own joins may be between two requests. */
+    /** When non-voters were removed. Their own join may be between two retries. */
     private final Map<UUID, Long> removedAt = new HashMap<>();
 
     private long promotedAt;
 
     /**
-     * @param hello sends a Hello to a Raft address, at this time
+     * @param hello sends a Hello to a Raft address, at the given time
      */
     MembershipChanges(
             LocalNode self, Consensus consensus, ObjLongConsumer<String> hello, Answers answers, Reach reach) {
@@ -103,7 +109,7 @@ final class MembershipChanges {
     }
 
     /**
-     * A removal ends joins of the same node, which go on until it is a voter, and so would add it again.
+     * Cancels the joins of a node that is being removed. They run until it is a voter, and so would add it again.
      *
      * @return whether there were any
      */
@@ -140,7 +146,7 @@ final class MembershipChanges {
         tick(now);
     }
 
-    /** This node no longer leads. Tells all requesters to ask the next leader. */
+    /** Called when this node loses leadership. Tells all requesters to retry with the next leader. */
     void deposed() {
         tasks.values().forEach(t -> answer(t, new Verdict(Outcome.TRY_AGAIN, "")));
         tasks.clear();
@@ -172,7 +178,7 @@ final class MembershipChanges {
                 new AdminAnswer(task.request.requestId(), verdict.outcome(), verdict.text()));
     }
 
-    /** The answer at the deadline. Null if a change was begun, because its outcome is not known. */
+    /** Returns the response at the deadline, or null if a change was started, because its outcome is unknown. */
     private @Nullable Verdict late(MembershipTask task) {
         if (task.request.kind() == Admin.Kind.JOIN
                 && task.incarnation != null
@@ -259,8 +265,8 @@ final class MembershipChanges {
     }
 
     /**
-     * Refuses an address or id that another member has; null if both are free. If {@code moved}, the member itself
-     * answered at the new address, so its former owner has moved too, or is down.
+     * Rejects an address or id that another member has; returns null if both are free. If {@code moved}, the member
+     * itself responded at the new address, so its former owner has moved too, or is down.
      */
     private @Nullable Verdict taken(Member wanted, boolean moved, long now) {
         for (Member m : current().members()) {
@@ -285,8 +291,8 @@ final class MembershipChanges {
     }
 
     /**
-     * The members without those that have the same name and another disk: they are replaced. That is one step with the
-     * new learner, so that the cluster knows the node at any time, whichever leader dies.
+     * Returns the configuration without members of the same name but a different disk, which are being replaced. This
+     * is one step with adding the new learner, so that the cluster always knows the node, even if the leader fails.
      */
     private Configuration withoutName(Member wanted) {
         Configuration next = current();
@@ -309,7 +315,7 @@ final class MembershipChanges {
             }
             Verdict done = new Verdict(Outcome.DONE, "");
             if (task.begun) {
-                ended.put(task.key, done); // if this answer is lost, it is asked again
+                ended.put(task.key, done); // if this response is lost, the request is resent
             }
             return task.begun ? done : new Verdict(Outcome.UNKNOWN_MEMBER, "no member is called " + task.request.id());
         }
@@ -335,7 +341,7 @@ final class MembershipChanges {
         return refused;
     }
 
-    /** Changes the configuration. Returns the refusal, or null if the change was begun or has to be tried again. */
+    /** Changes the configuration. Returns the rejection, or null if the change was started or has to be retried. */
     private @Nullable Verdict change(Configuration next, boolean force, boolean early, long now) {
         try {
             consensus.changeConfiguration(next, force, now);
@@ -349,7 +355,7 @@ final class MembershipChanges {
         }
     }
 
-    /** Makes learners voters, one at a time. The consensus refuses a silent one; then the next is tried. */
+    /** Promotes learners, one at a time. If the consensus module rejects an unresponsive one, the next is tried. */
     private void promote(long now) {
         if (now - promotedAt < PROMOTION_PAUSE_NANOS) {
             return;

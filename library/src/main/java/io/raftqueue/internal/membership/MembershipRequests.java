@@ -23,12 +23,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The joins and removals that callers asked this member for. Sends them to the leader, again and again until there is
- * an answer or the deadline comes. {@link MembershipChanges} carries them out there. Owned by the raft thread.
+ * The joins and removals requested through this member. Resends them to the leader until it responds or the deadline
+ * passes. {@link MembershipChanges} carries them out there. Owned by the Raft thread.
  */
 public final class MembershipRequests {
     private static final long RESEND_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    /** Limited, because anybody can send such requests. */
+    /** Limited, because any peer can send such requests. */
     static final int MAX_PENDING = 256;
 
     /** The request id of a node that asks to join. Requests of members have larger ids. */
@@ -60,9 +60,9 @@ public final class MembershipRequests {
     private long nextId;
 
     /**
-     * @param firstId an id that no earlier start of this node used
-     * @param hasLeader whether it is known who leads
-     * @param toLeader sends a request to the leader, at this time
+     * @param firstId an id that no earlier run of this node used
+     * @param hasLeader whether a leader is known
+     * @param toLeader sends a request to the leader, at the given time
      */
     MembershipRequests(
             long firstId,
@@ -106,14 +106,14 @@ public final class MembershipRequests {
 
     void tick(long now) {
         for (Pending p : List.copyOf(pending.values())) {
-            // The leader answers at the deadline. If it does not, this node fails the request a little later.
+            // The leader responds at the deadline. If it does not, this node fails the request a little later.
             if (now - p.deadline >= (p.sent ? RESEND_NANOS : 0)) {
                 pending.remove(p.request.requestId());
                 String what = describe(p.request) + " got no answer from a leader within "
                         + TimeText.about(TimeUnit.NANOSECONDS.toMillis(now - p.since)) + "; repeating it is safe ("
                         + state.get()
                         + ")";
-                // The leader may have begun the change.
+                // The leader may have started the change.
                 p.caller.completeExceptionally(
                         p.sent ? new OutcomeUnknownException(what) : new NoLeaderException(what));
             } else if (hasLeader.getAsBoolean() && (!p.sent || now - p.sentAt >= RESEND_NANOS)) {
@@ -141,7 +141,7 @@ public final class MembershipRequests {
             case UNREACHABLE ->
                 p.caller.completeExceptionally(new MembershipException(Reason.UNREACHABLE, answer.text()));
             case UNKNOWN_MEMBER -> {
-                if (p.known) { // removed by a leader that stepped down before it could answer
+                if (p.known) { // removed by a leader that stepped down before it could respond
                     p.caller.complete(JoinOutcome.VOTER);
                 } else {
                     p.caller.completeExceptionally(new MembershipException(Reason.UNKNOWN_MEMBER, answer.text()));
@@ -151,7 +151,7 @@ public final class MembershipRequests {
         }
     }
 
-    /** The answer for the node that asked, from the outcome of a request. */
+    /** Converts the outcome of a request into the response for the requester. */
     static AdminAnswer answer(long requestId, @Nullable JoinOutcome done, @Nullable Throwable failure) {
         if (failure == null) {
             return new AdminAnswer(
@@ -179,7 +179,7 @@ public final class MembershipRequests {
                 : "removal of " + request.id();
     }
 
-    /** The node ends. The leader may go on with what it was sent. */
+    /** Fails all requests at shutdown. The leader may still carry out those that were sent. */
     public void close(Supplier<? extends RuntimeException> notApplied) {
         new ArrayList<>(pending.values())
                 .forEach(p -> p.caller.completeExceptionally(

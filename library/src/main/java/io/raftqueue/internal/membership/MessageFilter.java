@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts only messages of this node's cluster, for this incarnation; those for an earlier disk are dropped. A node
- * without a cluster enters the one whose leader sends to its incarnation. If another cluster also has this node as a
- * member, this class finds out which of the two is right. Owned by the raft thread.
+ * Accepts only messages from this node's cluster that are addressed to this incarnation; those for an earlier disk are
+ * dropped. A node without a cluster adopts the one whose leader addresses its incarnation. If another cluster also has
+ * this node as a member, this class resolves the conflict. Owned by the Raft thread.
  */
 final class MessageFilter {
     private static final Logger LOG = LoggerFactory.getLogger(MessageFilter.class);
@@ -29,7 +29,7 @@ final class MessageFilter {
     private final ClusterIdentity cluster;
     private final Peers peers;
     private long askedAt;
-    /** The servers that were asked lately whether this node is a member of their cluster. */
+    /** The servers that were recently asked whether this node is a member of their cluster. */
     private final Set<UUID> asked = new HashSet<>();
 
     private @Nullable UUID warnedOf;
@@ -52,7 +52,7 @@ final class MessageFilter {
         return itsCluster.equals(cluster.id());
     }
 
-    /** Whether to accept a message between members. A node without a cluster enters the sender's. */
+    /** Whether to accept a message between members. A node without a cluster adopts the sender's. */
     boolean passes(Envelope e, UUID itsCluster, long now) {
         UUID own = cluster.id();
         if (!self.incarnation().equals(e.target())) {
@@ -69,14 +69,14 @@ final class MessageFilter {
     }
 
     /**
-     * A cluster has a member with another disk at this address. That may be another cluster than this node's, or the
-     * one in which this node was before it lost its data.
+     * Probes a sender whose cluster has a member with a different disk at this address. That may be a foreign cluster,
+     * or the one that this node was in before it lost its data.
      */
     private void forAnotherDisk(Envelope e, UUID itsCluster, long now) {
         boolean atHome = itsCluster.equals(cluster.id()) && cluster.settled(now);
         if (!atHome && (asked.isEmpty() || now - askedAt >= ASK_NANOS)) {
             if (asked.isEmpty() && !cluster.listenedLongEnough()) {
-                cluster.listenAnew(); // the answer takes time
+                cluster.listenAnew(); // allow time for the response
             }
             if (asked.size() >= MOST_ASKED) {
                 asked.clear();
@@ -87,7 +87,7 @@ final class MessageFilter {
         }
     }
 
-    /** Whether the answer says that another cluster has this node as a member, with another disk. */
+    /** Whether the response shows that another cluster has this node as a member, with a different disk. */
     boolean isClaim(Envelope e, HelloAnswer answer) {
         UUID own = cluster.id();
         return own != null
@@ -98,11 +98,11 @@ final class MessageFilter {
     }
 
     /**
-     * Another cluster has a member with this name and address, and another disk. While nothing is stored in this node's
-     * cluster, the other one is right, because it is older. Later this node stays where it is, and keeps the data of
-     * its callers.
+     * Resolves a conflict with another cluster that has a member with this name and address, but a different disk.
+     * While this node's cluster has stored nothing, the other one wins, because it is older. Afterwards this node stays
+     * where it is, to preserve its callers' data.
      *
-     * @return why this node must stop, or null
+     * @return the reason why this node must stop, or null
      */
     @Nullable
     MembershipException claimed(Envelope e, HelloAnswer answer) {
@@ -137,8 +137,8 @@ final class MessageFilter {
     }
 
     /**
-     * Why this node must stop: a member went on without the others, with the directory that it had as a member. Else its old
-     * cluster might go on as well, when enough of its members come back. Null if that is not so.
+     * Returns why this node must stop, or null: a member was recovered as a new cluster from its old directory. If this
+     * node kept running, the old cluster could resume as well once enough of its members came back.
      */
     @Nullable
     String leftBehind(@Nullable Configuration members, Envelope e, HelloAnswer answer) {
@@ -153,8 +153,8 @@ final class MessageFilter {
     }
 
     /**
-     * Why this node must not begin its generation: a member without which it goes on serves clients, in the old cluster or
-     * because it was recovered, too. Null if that is not so.
+     * Returns why this node must not start its new generation, or null: a former member is serving clients, in the old
+     * cluster or because it was also recovered.
      */
     @Nullable
     String objection(Envelope e, HelloAnswer answer) {

@@ -13,8 +13,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which members are up, and have room on their disks. Members tell each other every second. This is used for the
- * status, and to refuse sends early; votes and acknowledgements do not depend on it. Owned by the raft thread.
+ * Tracks which members are up and have disk space, which they announce every second. Used for the status and to reject
+ * sends early; votes and acknowledgements do not depend on it. Owned by the Raft thread.
  */
 public final class PeerHealth {
     private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -47,7 +47,7 @@ public final class PeerHealth {
         seen.put(member, new Seen(now, before != null && before.storageFull(), false));
     }
 
-    /** The connection to a member broke. It counts as down until its next message. */
+    /** Marks a member as down until its next message, because its connection broke. */
     void lost(UUID member) {
         seen.computeIfPresent(member, (id, before) -> new Seen(before.at(), before.storageFull(), true));
     }
@@ -79,7 +79,7 @@ public final class PeerHealth {
         return member.equals(self) || (s != null && s.present(now));
     }
 
-    /** Whether the disk of the leader is nearly full, or those of so many voters that the others are no majority. */
+    /** Whether the leader's disk is nearly full, or the voters with free space are not a majority. */
     public boolean storageFull(@Nullable Configuration configuration, @Nullable UUID leader, long now) {
         if (configuration == null) {
             return selfFull;
@@ -91,7 +91,7 @@ public final class PeerHealth {
         return withRoom < configuration.majority() || (leader != null && full(leader, now));
     }
 
-    /** The names of the members whose disks are nearly full: there an operator has to make room. */
+    /** Returns the names of the members whose disks are nearly full. */
     public List<String> nearlyFull(@Nullable Configuration configuration, long now) {
         return configuration == null
                 ? List.of()

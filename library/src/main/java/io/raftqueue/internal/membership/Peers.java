@@ -11,8 +11,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends messages to other nodes. The address in a node's last message goes before that in the configuration, because a
- * member may have moved since. Owned by the raft thread.
+ * Sends messages to other nodes. The address in a node's last message takes precedence over the configuration, because
+ * a member may have moved. Owned by the Raft thread.
  */
 final class Peers {
     private static final int REMEMBERED = 64;
@@ -21,7 +21,7 @@ final class Peers {
     private final PeerNetwork network;
     private final Consensus consensus;
     private final ClusterIdentity cluster;
-    /** The addresses of the nodes that sent the last messages. */
+    /** The addresses of the most recent senders. */
     private final Map<UUID, String> heardAt = new LinkedHashMap<>(64, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
@@ -62,7 +62,7 @@ final class Peers {
         }
     }
 
-    /** Whether each sender is the node that it says it is. */
+    /** Whether senders are authenticated. */
     boolean areVerified() {
         return network.verifies();
     }

@@ -11,12 +11,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which members take part. To hear one is not enough: if its port is closed, it reaches the others and hears nobody. So
- * a leader counts those that answer it. Owned by the raft thread.
+ * Determines which members are reachable. Receiving from one is not enough: if its port is blocked, it can send but not
+ * receive. So a leader counts those that respond to it. Owned by the Raft thread.
  */
 public final class Reach {
     private static final long ABSENT_MILLIS = TimeUnit.SECONDS.toMillis(3);
-    /** Who takes over must hear this leader now; it answers five times in this time. */
+    /** A successor must have responded within this time, which spans five heartbeats. */
     private static final long SUCCESSOR_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
     private final Consensus consensus;
@@ -36,7 +36,7 @@ public final class Reach {
         }
     }
 
-    /** Whether a member takes part, as far as this node can know. */
+    /** Whether a member is reachable, as far as this node knows. */
     public boolean reaches(Member member, long now) {
         return health.present(member.incarnation(), now)
                 && peers.trouble(member) == null
@@ -45,12 +45,12 @@ public final class Reach {
                         .allMatch(f -> silentMillis(f, now) < ABSENT_MILLIS);
     }
 
-    /** A new leader has no answers yet. */
+    /** A new leader has no responses yet, so it counts from its election. */
     private long silentMillis(FollowerStatus follower, long now) {
         return follower.silentMillis() >= 0 ? follower.silentMillis() : TimeUnit.NANOSECONDS.toMillis(now - followedAt);
     }
 
-    /** Transfers leadership to the suitable voter with the longest log, if one is up and this node leads. */
+    /** Transfers leadership to the eligible voter with the longest log, if one is up and this node is the leader. */
     public void handOver(Predicate<UUID> suitable, long now) {
         consensus.followers(now).stream()
                 .filter(f -> f.member().voter()
@@ -62,7 +62,7 @@ public final class Reach {
                 .ifPresent(f -> consensus.transferLeadership(f.member().incarnation(), now));
     }
 
-    /** Transfers leadership to the member with this name, if it is a voter and this node leads. */
+    /** Transfers leadership to the named member, if it is a voter and this node is the leader. */
     public void handOverTo(String id, long now) {
         consensus.followers(now).stream()
                 .filter(f -> f.member().voter() && f.member().id().equals(id))

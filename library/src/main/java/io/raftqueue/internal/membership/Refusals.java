@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Tells servers why this cluster refuses them. Otherwise they would only see that nobody answers. */
+/** Tells servers why this cluster rejects them. Otherwise they would only see a lack of responses. */
 public final class Refusals {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -28,7 +28,7 @@ public final class Refusals {
         this.peers = peers;
     }
 
-    /** The leader tells a server that it was removed while it was down. */
+    /** On the leader, notifies a server that it was removed while it was down. */
     void removed(Envelope e) {
         Configuration configuration = consensus.configuration();
         if (consensus.role() == RaftRole.LEADER
@@ -43,7 +43,10 @@ public final class Refusals {
         }
     }
 
-    /** A member lacks entries that it acknowledged, so its directory is an old copy. It may lack votes too. */
+    /**
+     * Notifies a member that lacks entries it has acknowledged, so its directory is a stale copy. It may have lost
+     * votes too.
+     */
     public void oldCopy(Member member, long acknowledged) {
         peers.send(
                 member.incarnation(),
@@ -55,7 +58,7 @@ public final class Refusals {
                                 + " and lacks them; stop it, and start it with an empty directory"));
     }
 
-    /** Two processes run with copies of one data directory. Tells the second one, at most once a second. */
+    /** Notifies the second of two processes that run with copies of one data directory, at most once a second. */
     public void secondProcess(Envelope e, long now) {
         if (duplicateTold && now - duplicateToldAt < PAUSE_NANOS) {
             return;

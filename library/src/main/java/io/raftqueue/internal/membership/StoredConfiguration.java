@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 public final class StoredConfiguration {
     private StoredConfiguration() {}
 
-    /** The members in the newest configuration; null if there was none. */
+    /** Returns the latest configuration, or null if there is none. */
     public static @Nullable Configuration newest(SegmentedLog log) {
         return newest(log, 1);
     }
 
-    /** The newest configuration with so many members at least; null if there was none. */
+    /** Returns the latest configuration with at least this many members, or null if there is none. */
     static @Nullable Configuration newest(SegmentedLog log, int members) {
         StoredSnapshot snapshot = log.snapshot();
         Configuration newest = snapshot == null ? null : InternalEntryCodec.decode(snapshot.configuration());

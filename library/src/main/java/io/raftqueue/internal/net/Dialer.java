@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects to one address, and greets: with TLS if this node has certificates. Owned by the thread of a {@link PeerLink}. */
+/**
+ * Connects to one address and sends the greeting, over TLS if this node has certificates. Owned by the thread of a
+ * {@link PeerLink}.
+ */
 final class Dialer {
     private static final Logger LOG = LoggerFactory.getLogger(Dialer.class);
     private static final int CONNECT_TIMEOUT_MS = 1_000;
@@ -32,7 +35,7 @@ final class Dialer {
     private final @Nullable NodeTls tls;
     private final boolean data;
     private final LimitedWarnings downgrades = new LimitedWarnings(1, LOG::warn);
-    /** Connections that failed in a row. */
+    /** The number of consecutive failed attempts. */
     private int attempt;
 
     private long triedTlsAt;
@@ -46,9 +49,9 @@ final class Dialer {
     }
 
     /**
-     * Makes a connection. While a cluster changes to TLS, it is a plain one if the other side does not speak TLS.
+     * Opens a connection. While a cluster migrates to TLS, falls back to plaintext if the peer does not support TLS.
      *
-     * @param opening told of each connection before anything is sent over it, so that another thread can close it
+     * @param onOpening receives each connection before anything is sent, so that another thread can close it
      */
     Line dial(Consumer<Line> opening) throws IOException {
         String refusal = null;
@@ -71,12 +74,14 @@ final class Dialer {
         return open;
     }
 
-    /** A member may have got a plain connection because it had no certificate yet, or was too busy. */
+    /**
+     * Whether to retry TLS. A plaintext connection may date from when the member had no certificate, or was too busy.
+     */
     boolean mayBeSecured(Line open) {
         return tls != null && open.tls() == null && System.nanoTime() - triedTlsAt >= TLS_AGAIN_NANOS;
     }
 
-    /** A connection with TLS to take the place of a plain one; null if there still cannot be one. */
+    /** Returns a TLS connection to replace a plaintext one, or null if the handshake still fails. */
     @Nullable
     Line secured() {
         try {
@@ -87,7 +92,9 @@ final class Dialer {
         }
     }
 
-    /** Waits for the first pulse: only then is it known that the other side accepts the certificate of this node. */
+    /**
+     * Connects with TLS and waits for the first keepalive, which proves that the peer accepts this node's certificate.
+     */
     private Line secure(NodeTls certificates, Consumer<Line> opening, int millis) throws IOException {
         triedTlsAt = System.nanoTime();
         SocketChannel open = connect();
@@ -107,7 +114,7 @@ final class Dialer {
         }
     }
 
-    /** A host may have several addresses, of which some lead nowhere. */
+    /** Tries each of the host's addresses, because some may be unreachable. */
     private SocketChannel connect() throws IOException {
         List<InetSocketAddress> all;
         try {

@@ -8,33 +8,35 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Notices when two processes run with copies of one data directory. Both would vote and acknowledge in the same name.
- * The messages of the first one count, and the second is refused until the first has ended or been silent for a while.
- * Each process has a random number, which tells the two apart. Thread-safe.
+ * Detects two processes that run with copies of one data directory. Both would vote and acknowledge under the same
+ * identity. The first one's messages are accepted, and the second is rejected until the first has disconnected or timed
+ * out. A random process id distinguishes the two. Thread-safe.
  */
 public final class DuplicateProcesses {
     private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(3);
     private static final int REMEMBERED = 256;
 
-    /** What to do with a message: handle it, drop it, or refuse the sender. */
+    /** What to do with a message: handle it, drop it, or reject the sender. */
     public enum Verdict {
         HEAR,
         /** The sender may have replaced the first process, or may run beside it: not known yet. */
         IGNORE,
-        /** The first process sent again after this one, so both run. */
+        /** The first process has sent again since this one appeared, so both are running. */
         REFUSE
     }
 
     /** @param otherAt when another process first sent a message; 0 when none did */
     private record Live(long start, long heardAt, long otherAt) {}
 
-    /** In the order of their last messages. */
+    /** Ordered by their last message. */
     @GuardedBy("this")
     private final Map<UUID, Live> live = new LinkedHashMap<>(64, 0.75f, true);
 
     private final Predicate<UUID> members;
 
-    /** @param members whether an incarnation is a member; members are never forgotten */
+    /**
+     * @param members whether an incarnation is a member; members are never evicted
+     */
     public DuplicateProcesses(Predicate<UUID> members) {
         this.members = members;
     }
@@ -59,7 +61,7 @@ public final class DuplicateProcesses {
         return known.heardAt() - known.otherAt() > 0 ? Verdict.REFUSE : Verdict.IGNORE;
     }
 
-    /** Makes room, but never forgets a member: otherwise another process could send in its name. */
+    /** Evicts a non-member if the map is full. Members stay, or another process could impersonate them. */
     @GuardedBy("this")
     private void forgetStranger() {
         if (live.size() >= REMEMBERED) {
@@ -82,9 +84,9 @@ public final class DuplicateProcesses {
     }
 
     /**
-     * That process disconnected, so another one may replace it.
+     * Records that a process has disconnected, so that another one may replace it.
      *
-     * @return whether its messages counted until now
+     * @return whether its messages were being accepted
      */
     public synchronized boolean ended(UUID incarnation, long start) {
         Live known = live.get(incarnation);

@@ -5,19 +5,21 @@ import java.io.IOException;
 import java.util.concurrent.Semaphore;
 
 /**
- * The memory for frames that are being read, shared by all connections. Members wait for memory. Other senders have a
- * small part of their own, so that members never wait for them.
+ * The memory budget for frames that are being read, shared by all connections. Members block until memory is free.
+ * Non-members have a small separate budget, so that members never wait for them.
  */
 public final class FrameMemory {
     /** Frames up to this size are not counted, because each connection has a buffer of about this size anyway. */
     static final int FREE = 64 << 10;
-    /** The longest frame of a sender that is not known to be a member. */
+    /** The maximum frame size for a sender that is not known to be a member. */
     public static final int MAX_OF_STRANGER = 1 << 20;
 
     private final Semaphore ofMembers;
     private final Semaphore ofStrangers;
 
-    /** Larger frames are read one at a time, beside the others: a member that stalls in one must not block all. */
+    /**
+     * Larger frames are read one at a time, outside the budget: a member that stalls in one must not block all others.
+     */
     private final int maxSharedFrame;
 
     private final Semaphore oversized = new Semaphore(1, true);
@@ -34,7 +36,7 @@ public final class FrameMemory {
                 Math.toIntExact(limits.inboundFrames()), Math.toIntExact(limits.inboundFramesOfNonMembers()));
     }
 
-    /** Waits until so many bytes are free. */
+    /** Reserves this many bytes. Blocks for a member, and fails for a non-member, if they are not available. */
     void take(int length, boolean member) throws IOException, InterruptedException {
         if (member && length > maxSharedFrame) {
             oversized.acquire();

@@ -7,11 +7,13 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The frames that wait for one connection. It closes itself when none came for a minute. Thread-safe. */
+/** The frames queued for one connection. Closes itself after a minute without frames. Thread-safe. */
 final class FrameQueue {
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** @param to the member for which it is; null if that may be anybody */
+    /**
+     * @param to the id of the target member; null for any node
+     */
     @SuppressWarnings("ArrayRecordComponent")
     record Frame(byte[] payload, @Nullable String to) {}
 
@@ -31,12 +33,14 @@ final class FrameQueue {
     @GuardedBy("this")
     private boolean closed;
 
-    /** @param mostBytes of all frames; an empty queue accepts one larger frame */
+    /**
+     * @param maxBytes the limit for all frames together; an empty queue accepts one larger frame
+     */
     FrameQueue(long mostBytes) {
         this.mostBytes = mostBytes;
     }
 
-    /** False if it does not fit, or the queue is closed. */
+    /** Adds the frame. Returns false if it does not fit, or the queue is closed. */
     synchronized boolean add(Frame frame) {
         int more = frame.payload().length;
         if (closed || (bytes > 0 && bytes + more > mostBytes)) {

@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the frames of a queue to one connection, many in a system call, and never waits for it. Not thread-safe. */
+/** Writes the frames of a queue to one connection, many per system call, without blocking. Not thread-safe. */
 final class FrameWriter {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final Line line;
     private final FrameQueue queue;
 
-    /** What the connection has not taken yet, and the part of the last payload that did not fit behind it. */
+    /** The bytes not written yet. {@code overflow} is the part of the last payload that did not fit. */
     private final ByteBuffer buffer;
 
     private ByteBuffer rest = NOTHING;
@@ -25,7 +25,7 @@ final class FrameWriter {
         this.buffer = buffer.limit(0);
     }
 
-    /** Writes one buffer at most, so that its caller is not kept long. */
+    /** Writes at most one buffer, to bound the caller's delay. */
     void write() throws IOException {
         if (!blocked) {
             fill();
@@ -57,12 +57,12 @@ final class FrameWriter {
         rest = fitting == rest.remaining() ? NOTHING : rest.position(rest.position() + fitting);
     }
 
-    /** From now on it writes only what it has begun. */
+    /** Stops taking frames from the queue. Frames already started are still written. */
     void finish() {
         finishing = true;
     }
 
-    /** Whether the connection took only a part of the last write. */
+    /** Whether the last write was partial. */
     boolean isBlocked() {
         return blocked;
     }
@@ -71,7 +71,7 @@ final class FrameWriter {
         return blocked || rest.hasRemaining() || (!finishing && !queue.isEmpty());
     }
 
-    /** Why the last frame was left out; null if it was not. */
+    /** Returns why the last frame was dropped, or null if it was not. */
     @Nullable
     String misled() {
         return misled;

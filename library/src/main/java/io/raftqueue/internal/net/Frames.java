@@ -8,16 +8,16 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes on a connection between two members. Only the side that connected sends frames, after a greeting. The other
- * side sends one byte every half a second while it receives data (see {@link KeepAlive}):
+ * The wire format of a connection between two members. Only the side that connected sends frames, after a greeting. The
+ * other side sends one byte every half second while it receives data (see {@link KeepAlive}):
  *
  * <pre>
- * greeting  'R' 'Q' 'P' version(1) start(8)
+ * greeting  'R' 'Q' 'P' version(1) processId(8)
  * frame     length(4) crc32c-of-payload(4) payload(length)
  * </pre>
  *
- * The start is a random number of the process that connected: see {@link DuplicateProcesses}. Malformed data closes the
- * connection. Then the sender connects again, and Raft sends again.
+ * The process id is a random number of the process that connected: see {@link DuplicateProcesses}. Malformed data
+ * closes the connection. The sender then reconnects, and Raft retransmits.
  */
 public final class Frames {
     static final byte VERSION = 2;

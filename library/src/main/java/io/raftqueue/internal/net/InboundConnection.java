@@ -23,10 +23,10 @@ final class InboundConnection {
     final Socket socket;
     volatile boolean greeted;
     volatile boolean spoke;
-    /** Whether the process at the other end is a member's. */
+    /** Whether the remote process is a member. */
     volatile boolean member;
 
-    /** Whether its thread may be waiting for something else than bytes: for memory, the raft thread or the disk. */
+    /** Whether its thread may be blocked on something other than the socket: memory, the Raft thread or the disk. */
     volatile boolean busy;
 
     volatile long heardAt = System.nanoTime();
@@ -43,8 +43,8 @@ final class InboundConnection {
     }
 
     /**
-     * Agrees on TLS if the node has certificates. A connection without TLS is refused then, unless the node is on its way
-     * from one to the other.
+     * Performs the TLS handshake if the node has certificates. A plaintext connection is then rejected, unless the node
+     * is migrating to or from TLS.
      */
     KeepAlive open(@Nullable NodeTls certificates, int millis) throws IOException {
         if (certificates == null) {
@@ -68,7 +68,7 @@ final class InboundConnection {
         return new KeepAlive(in, socket.getOutputStream());
     }
 
-    /** For another thread than its own, which sends no pulses while it is busy. */
+    /** Sends a keepalive on behalf of the reader thread, which sends none while it is busy. */
     void pulseIfBusy() {
         KeepAlive reading = pulses;
         try {
@@ -76,11 +76,11 @@ final class InboundConnection {
                 reading.pulseIfDue();
             }
         } catch (IOException ended) {
-            // its own thread finds that, too
+            // the reader thread will notice it too
         }
     }
 
-    /** For how long no byte has come, not even of a large frame. */
+    /** Returns the time since the last byte was received, including bytes of an incomplete frame. */
     long silentNanos(long now) {
         KeepAlive reading = pulses;
         return now - (reading == null ? heardAt : reading.pulsedAt());
@@ -91,7 +91,10 @@ final class InboundConnection {
         greeted = true;
     }
 
-    /** Whether the same process made both connections, for the same kind of messages, so that only the newer one counts. */
+    /**
+     * Whether the same process opened both connections for the same kind of messages, so that this one supersedes the
+     * other.
+     */
     boolean replaces(InboundConnection other) {
         TlsConnection own = tls;
         TlsConnection its = other.tls;
@@ -104,7 +107,7 @@ final class InboundConnection {
                 && its.protocol().equals(own.protocol());
     }
 
-    /** A copy of its state at one moment, because the state may change while connections are compared. */
+    /** A snapshot of a connection's state, which may change while connections are sorted. */
     private record Standing(InboundConnection connection, int rank, long silent) {
         static final Comparator<Standing> WORST_FIRST = Comparator.comparingInt(Standing::rank)
                 .thenComparing(Comparator.comparingLong(Standing::silent).reversed());
@@ -127,9 +130,8 @@ final class InboundConnection {
     }
 
     /**
-     * Chooses the connections to close so that at most {@code most} stay. First go those without a greeting, then those
-     * with only a greeting, then senders that are not members, then new connections, then members; in each group, first
-     * the one that was silent for longest.
+     * Selects the connections to close so that at most {@code limit} remain. The eviction order is: no greeting, only a
+     * greeting, non-members, new connections, members; within each group, the longest idle first.
      */
     static List<InboundConnection> beyond(int most, Collection<InboundConnection> open) {
         long now = System.nanoTime();

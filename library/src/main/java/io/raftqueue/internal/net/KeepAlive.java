@@ -9,18 +9,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reads an accepted connection, and sends one byte back now and then, a pulse, to show that this side is alive. The
- * byte is the level of commands that this node can read (see {@link CommandCodec#LEVEL}). The first release sent 0, and
- * ignored the byte.
+ * Reads an accepted connection, and periodically writes back a one-byte keepalive. The byte is the format level that
+ * this node can read (see {@link CommandCodec#LEVEL}). The first release sent 0, and ignored the byte.
  */
 final class KeepAlive extends FilterInputStream {
     static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The JDK keeps a buffer of this size outside the heap for each thread that has read a channel. */
+    /** The JDK keeps a direct buffer of this size for each thread that has read a channel. */
     static final int MOST_AT_ONCE = 128 << 10;
 
     private final OutputStream back;
-    /** The first pulse is due at once. */
+    /** The first keepalive is due immediately. */
     private final AtomicLong pulsedAt = new AtomicLong(System.nanoTime() - PAUSE_NANOS);
 
     KeepAlive(InputStream in, OutputStream back) {
@@ -46,17 +45,17 @@ final class KeepAlive extends FilterInputStream {
         return got;
     }
 
-    /** The level of commands that the sender of this pulse can read. */
+    /** Returns the format level that the sender of this keepalive can read. */
     static int level(byte pulse) {
         return Math.max(CommandCodec.FIRST_LEVEL, pulse);
     }
 
-    /** When bytes came last, to within {@link #PAUSE_NANOS}. */
+    /** Returns when bytes were last received, to within {@link #INTERVAL_NANOS}. */
     long pulsedAt() {
         return pulsedAt.get();
     }
 
-    /** For any thread. Call it directly while this side is alive, but waits before it reads on. */
+    /** Sends a keepalive if one is due. Thread-safe. Call it directly while this side is alive but not reading. */
     void pulseIfDue() throws IOException {
         long now = System.nanoTime();
         long last = pulsedAt.get();

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Logs a few in each minute of warnings that may come at any rate, and the number of the rest. */
+/** Rate-limits warnings: logs a few per minute, and the number of those suppressed. */
 public final class LimitedWarnings {
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
 

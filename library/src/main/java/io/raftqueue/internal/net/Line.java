@@ -8,10 +8,10 @@ import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open outgoing connection.
+ * An open outbound connection.
  *
- * @param tls null when the bytes go out as they are
- * @param formatLevel the level in the first pulse of the other side; 0 if none came yet
+ * @param tls null for plaintext
+ * @param formatLevel the level in the peer's first keepalive; 0 if none was received yet
  */
 record Line(SocketChannel channel, @Nullable TlsConnection tls, int formatLevel) {
 
@@ -19,7 +19,10 @@ record Line(SocketChannel channel, @Nullable TlsConnection tls, int formatLevel)
         return channel.isOpen();
     }
 
-    /** Writes what the connection takes. Returns whether that was all: if not, call it again with the same buffer. */
+    /**
+     * Writes as much as the connection accepts. Returns whether that was everything: if not, call it again with the
+     * same buffer.
+     */
     boolean write(ByteBuffer bytes) throws IOException {
         if (tls != null) {
             return tls.write(bytes);
@@ -28,7 +31,7 @@ record Line(SocketChannel channel, @Nullable TlsConnection tls, int formatLevel)
         return !bytes.hasRemaining();
     }
 
-    /** Reads what has come over a channel that does not block: 0 bytes if nothing has, -1 at the end. */
+    /** Reads from the non-blocking channel. Returns 0 if nothing is available, and -1 at the end of the stream. */
     int read(byte[] to) throws IOException {
         try {
             return tls == null ? channel.read(ByteBuffer.wrap(to)) : tls.input().read(to);
@@ -37,7 +40,7 @@ record Line(SocketChannel channel, @Nullable TlsConnection tls, int formatLevel)
         }
     }
 
-    /** Why this member is not at the other end; null if it may be. Without a certificate, it may be anybody. */
+    /** Returns why the peer is not this member, or null if it may be. Without TLS, it may be any node. */
     @Nullable
     String whyNotTo(@Nullable String member) {
         return member == null || tls == null || tls.isOf(member)

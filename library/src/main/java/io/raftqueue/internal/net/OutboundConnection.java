@@ -11,14 +11,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection of a {@link PeerLink}, after its greeting. A sender writes small frames itself, as far as the connection takes
- * them at once: waking another thread for it would make each commit wait twice. The link's thread writes the rest, and reads the
- * pulses.
+ * One connection of a {@link PeerLink}, after its greeting. A sender writes small frames itself, as far as the socket
+ * accepts them without blocking: waking another thread would add two thread switches to each commit. The link's thread
+ * writes the rest, and reads the keepalives.
  */
 final class OutboundConnection implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OutboundConnection.class);
 
-    /** To copy and encrypt more takes a sender longer than to wake the link's thread. */
+    /** Copying and encrypting more than this takes a sender longer than waking the link's thread. */
     private static final int BY_SENDER_BYTES = 32 << 10;
 
     private static final int CHECK_MILLIS = 250;
@@ -58,7 +58,7 @@ final class OutboundConnection implements AutoCloseable {
         }
     }
 
-    /** A frame was added to the queue. For any thread; never waits. */
+    /** Called after a frame was added to the queue. Thread-safe and non-blocking. */
     void frameAdded() {
         boolean written = false;
         if (queue.bytes() <= BY_SENDER_BYTES && lock.tryLock()) {
@@ -73,7 +73,7 @@ final class OutboundConnection implements AutoCloseable {
         }
     }
 
-    /** A failure is kept for the link's thread. */
+    /** Writes once. A failure is recorded for the link's thread. */
     @GuardedBy("lock")
     private boolean write() {
         if (failure == null) {
@@ -90,10 +90,10 @@ final class OutboundConnection implements AutoCloseable {
     }
 
     /**
-     * Writes some of what waits, waits a moment for more, and reads the pulses. For the link's thread.
+     * Writes some queued frames, waits briefly for more, and reads the keepalives. Called on the link's thread.
      *
-     * @return false if the connection has ended while nothing waited for it
-     * @throws IOException if frames are lost with it
+     * @return false if the connection has closed with no write pending
+     * @throws IOException if frames were lost with the connection
      */
     boolean serve() throws IOException {
         boolean more;
@@ -120,8 +120,8 @@ final class OutboundConnection implements AutoCloseable {
     }
 
     /**
-     * Writes the frames that it has begun, and waits until the other side has read them and ends the connection. Closing at once
-     * would lose them. For the link's thread.
+     * Writes the frames already started, and waits until the peer has read them and closes the connection. Closing
+     * immediately would lose them. Called on the link's thread.
      */
     void finish() {
         try {
@@ -142,7 +142,7 @@ final class OutboundConnection implements AutoCloseable {
         }
     }
 
-    /** Returns why the connection has ended; null if it has not. */
+    /** Reads the keepalives. Returns why the connection has ended, or null if it has not. */
     private @Nullable String readPulses() {
         boolean heard = false;
         try {
@@ -168,17 +168,17 @@ final class OutboundConnection implements AutoCloseable {
         }
     }
 
-    /** Whether this side gave the connection up, because no pulse came. For the link's thread. */
+    /** Whether the connection was abandoned after a keepalive timeout. Called on the link's thread. */
     boolean isSilent() {
         return silent;
     }
 
-    /** The level in the last pulse; 0 before the first. For the link's thread. */
+    /** Returns the level in the last keepalive, or 0 before the first. Called on the link's thread. */
     int formatLevel() {
         return formatLevel;
     }
 
-    /** Why the last frame was left out; null if it was not. */
+    /** Returns why the last frame was dropped, or null if it was not. */
     @Nullable
     String misled() {
         lock.lock();
@@ -189,7 +189,7 @@ final class OutboundConnection implements AutoCloseable {
         }
     }
 
-    /** From now on, no sender takes frames from the queue. */
+    /** Closes the connection. Afterwards no sender takes frames from the queue. */
     @Override
     public void close() throws IOException {
         lock.lock();

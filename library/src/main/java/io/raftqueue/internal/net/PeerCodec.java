@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 public final class PeerCodec {
     public static final byte VERSION = 1;
 
-    /** Limited, because answers and log lines quote names and addresses. */
+    /** Limited, because responses and log lines quote names and addresses. */
     private static final int LONGEST_NAME = 1_024;
-    /** Longest text for people, in characters. The rest is cut off. */
+    /** The maximum length of a human-readable text, in characters. Longer texts are truncated. */
     private static final int LONGEST_TEXT = 8_192;
 
     private static final RecordTable<PeerMessage> MESSAGES = new RecordTable<PeerMessage>()
@@ -97,7 +97,7 @@ public final class PeerCodec {
         return new Envelope(cluster, sender, senderId, senderAddress, target, message);
     }
 
-    /** The message's own addresses must equal the envelope's, so that nobody sends in the name of another. */
+    /** Checks that the message's addresses equal the envelope's, to prevent impersonation. */
     private static void check(
             io.raftqueue.internal.consensus.Envelope inner,
             @Nullable UUID cluster,
@@ -117,7 +117,7 @@ public final class PeerCodec {
         }
     }
 
-    /** A member could not read a malformed configuration in its log, and would stop at each start. */
+    /** Rejects a malformed configuration, which would stop a member on every start once it is in the log. */
     private static void check(@Nullable Configuration configuration, @Nullable UUID cluster) {
         if (configuration != null) {
             if (cluster != null && !configuration.clusterId().equals(cluster)) {
@@ -158,14 +158,14 @@ public final class PeerCodec {
         return checkName(in.getShortString("name or address"));
     }
 
-    /** An address to which an answer can be sent. */
+    /** Reads an address to which a response can be sent. */
     static String address(WireReader in) {
         String address = name(in);
         HostPort.parse("address", address, HostPort.Use.TO_REACH);
         return address;
     }
 
-    /** Checks a name or address, because log lines and answers quote it. */
+    /** Validates a name or address, because log lines and responses quote it. */
     private static String checkName(String name) {
         if (name.length() > LONGEST_NAME) {
             throw new IllegalArgumentException("a name or address of " + name.length() + " characters");
@@ -178,7 +178,7 @@ public final class PeerCodec {
         return name;
     }
 
-    /** A text for people, cut to the longest that is allowed. */
+    /** Truncates a human-readable text to the maximum length. */
     static String shortened(String text) {
         return text.substring(0, Math.min(LONGEST_TEXT, text.length()));
     }

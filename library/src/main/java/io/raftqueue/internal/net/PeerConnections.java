@@ -15,14 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of a node to the others, by their Raft addresses. Each address has its own threads, so one that does
- * not answer delays no other. {@link PeerPort} accepts and reads the connections of the others.
+ * A node's connections to its peers, by Raft address. Each address has its own threads, so an unresponsive one delays
+ * no other. {@link PeerPort} accepts and reads the inbound connections.
  *
- * <p>There are two connections to each member. One is for data, so that heartbeats on the other need not wait for it on
- * a slow or busy network. Frames may be lost, but arrive intact, and in order within one connection. Thread-safe.
+ * <p>There are two connections to each member. One carries bulk data, so that heartbeats on the other are not queued
+ * behind it on a slow or busy network. Frames may be lost, but arrive intact, and in order within one connection.
+ * Thread-safe.
  */
 public final class PeerConnections implements AutoCloseable {
-    /** The most addresses with open connections. A connection that is not used for a minute is closed. */
+    /** The maximum number of addresses with open connections. A connection is closed after a minute of idleness. */
     public static final int MAX_LINKS = 64;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
@@ -42,8 +43,8 @@ public final class PeerConnections implements AutoCloseable {
     private @Nullable PeerPort port;
 
     /**
-     * @param start a random number of this process
-     * @param tls the certificates of this node; null for connections that anybody can make
+     * @param processId a random id of this process
+     * @param tls this node's certificates; null for unauthenticated connections
      */
     public PeerConnections(
             HostPort bind, boolean anyInterface, long start, @Nullable NodeTls tls, PeerPort.Listener listener) {
@@ -80,19 +81,19 @@ public final class PeerConnections implements AutoCloseable {
     }
 
     /**
-     * Sends a frame; never blocks.
+     * Sends a frame. Never blocks.
      *
-     * @param to the id of the member for which it is; null if that may be anybody at this address
-     * @param bulk whether it carries data
-     * @throws IllegalArgumentException when the address is malformed
+     * @param to the id of the target member; null for any node at this address
+     * @param bulk whether it carries bulk data
+     * @throws IllegalArgumentException if the address is malformed
      */
     public void send(String address, @Nullable String to, byte[] frame, boolean bulk) {
         send(bulk ? bulkLinks : links, address, to, frame, MAX_LINKS);
     }
 
     /**
-     * Sends a frame that only shows that this node is up, on both connections. So neither is closed for silence, and
-     * the next data need not wait for a new connection.
+     * Sends a presence frame on both connections, so that neither is closed as idle and the next data need not wait for
+     * a reconnect.
      */
     public void sendSignOfLife(String address, @Nullable String to, byte[] frame) {
         send(address, to, frame, false);
@@ -102,7 +103,7 @@ public final class PeerConnections implements AutoCloseable {
         }
     }
 
-    /** As {@link #send}, for others than members. They get half of the addresses, so members always get through. */
+    /** Like {@link #send}, for non-members. They may use only half of the links, so members always get through. */
     public void answerStranger(String address, byte[] frame) {
         send(links, address, null, frame, MAX_LINKS / 2);
     }
@@ -116,8 +117,8 @@ public final class PeerConnections implements AutoCloseable {
     }
 
     /**
-     * The link to an address, or null when there are too many or no thread can be started. Anybody can ask for answers
-     * to any number of addresses, so the links are limited.
+     * Returns the link to an address, or null if there are too many or no thread can be started. Any peer can request
+     * responses to any number of addresses, so the links are limited.
      */
     private @Nullable PeerLink link(ConcurrentMap<String, PeerLink> among, String address, int most) {
         PeerLink known = among.get(address);
@@ -138,7 +139,7 @@ public final class PeerConnections implements AutoCloseable {
         }
     }
 
-    /** Makes room by closing links to addresses where nobody answers: anybody can make up such addresses. */
+    /** Whether another link fits, after evicting links to unreachable addresses, which any peer can make up. */
     private static boolean hasRoom(ConcurrentMap<String, PeerLink> among, int most) {
         if (among.size() >= most) {
             among.forEach((address, link) -> {
@@ -156,7 +157,7 @@ public final class PeerConnections implements AutoCloseable {
         return link == null ? null : link.trouble();
     }
 
-    /** The number of connections of others that came without TLS. */
+    /** Returns the number of inbound plaintext connections. */
     public int plain() {
         PeerPort open = port;
         return open == null ? 0 : open.plain();
@@ -177,8 +178,8 @@ public final class PeerConnections implements AutoCloseable {
             channel.socket().setKeepAlive(true);
             channel.socket().connect(to, timeoutMillis);
             if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
-                // The system chose the target port for the outgoing connection, which so connected to itself. It is
-                // closed at once, so that a member can listen there.
+                // TCP self-connect: the OS chose the target port as the local port. Close it immediately, so that a
+                // member can listen there.
                 channel.socket().setSoLinger(true, 0);
                 throw new ConnectException("nobody listens at " + to);
             }

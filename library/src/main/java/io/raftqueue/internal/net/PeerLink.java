@@ -14,11 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to one address: a bounded queue, and one thread that makes one connection after the other. A sender never waits: what
- * does not fit is dropped, so a frozen or dead member costs the others neither time nor more memory than {@link #MAX_QUEUED}.
+ * The outbound link to one address: a bounded queue, and one thread that connects and reconnects. Senders never block:
+ * frames that do not fit are dropped, so a frozen or dead member costs the others no time and at most
+ * {@link #MAX_QUEUED} of memory.
  */
 public final class PeerLink {
-    /** Most bytes in the queue. An empty queue accepts one larger frame. */
+    /** The maximum bytes in the queue. An empty queue accepts one larger frame. */
     public static final long MAX_QUEUED = MemoryLimits.OUTBOUND_FRAMES;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -34,21 +35,21 @@ public final class PeerLink {
     private final FrameQueue queue = new FrameQueue(MAX_QUEUED);
     private final Thread thread;
 
-    /** Also while it is being opened. */
+    /** The current channel, set even while it is being opened. */
     private volatile @Nullable Line line;
 
     private volatile @Nullable OutboundConnection connection;
 
-    /** Highest level of commands that the other side can read; 0 until it has said so on the current connection. */
+    /** The highest format level that the peer can read; 0 until it has reported that on the current connection. */
     private volatile int formatLevel;
 
     private volatile long troubledAt = System.nanoTime();
     private volatile @Nullable String trouble;
 
-    /** How the last connection ended, if that was before the other side sent anything. */
+    /** How the last connection ended, if the peer had sent nothing on it. */
     private volatile @Nullable String unheard;
 
-    /** Whether {@link #trouble} came after the other side had taken a connection. */
+    /** Whether {@link #lastError} occurred after the peer had accepted a connection. */
     private volatile boolean broken;
 
     private long backoff = FIRST_BACKOFF_MS;
@@ -58,10 +59,10 @@ public final class PeerLink {
     }
 
     /**
-     * @param start random number of this process
-     * @param tls the certificates of this node; null to connect without TLS
-     * @param data whether this connection is for data
-     * @param whenIdle called on the link's thread when it closes because it was not used
+     * @param processId a random id of this process
+     * @param tls this node's certificates; null to connect without TLS
+     * @param data whether this link is for bulk data
+     * @param whenIdle called on the link's thread when it closes because it was idle
      */
     public PeerLink(
             HostPort address,
@@ -82,7 +83,7 @@ public final class PeerLink {
         starter.accept(thread);
     }
 
-    /** Queues the payload for anybody at this address. Returns false if it was dropped. */
+    /** Queues the payload for any node at this address. Returns false if it was dropped. */
     boolean send(byte[] payload) {
         return send(payload, null);
     }
@@ -136,13 +137,13 @@ public final class PeerLink {
         }
     }
 
-    /** Uses a connection until it ends. Returns the one with TLS that takes its place, if there is one. */
+    /** Uses a connection until it closes. Returns the TLS connection that replaces it, if any. */
     private @Nullable Line serve(Line open, ByteBuffer buffer) throws IOException {
         line = open;
         var serving = new OutboundConnection(open, queue, buffer);
         try (serving) {
             connection = serving;
-            serving.frameAdded(); // only a write tells whether the trouble is over
+            serving.frameAdded(); // only a write shows whether the problem is resolved
             do {
                 if (serving.formatLevel() > 0) {
                     formatLevel = serving.formatLevel();
@@ -179,12 +180,14 @@ public final class PeerLink {
         }
         broken = connected;
         trouble = failure.getMessage() == null ? failure.toString() : failure.getMessage();
-        queue.clear(); // its messages are old by now, and Raft sends them again
+        queue.clear(); // the queued messages are stale by now, and Raft retransmits
         Thread.sleep(backoff);
         backoff = Math.min(MAX_BACKOFF_MS, backoff * 2);
     }
 
-    /** The highest level of commands that the other side can read; 0 until it has said so on the current connection. */
+    /**
+     * Returns the highest format level that the peer can read; 0 until it has reported that on the current connection.
+     */
     public int formatLevel() {
         return formatLevel;
     }

@@ -8,8 +8,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages between members. Each one is a record that writes and reads its bytes, and has a row in
- * {@link PeerCodec}, which has the format around them. {@code PeerCodecTest} fails until its bytes are pinned there.
+ * The messages between members. Each is a record that encodes and decodes its fields, and has a row in
+ * {@link PeerCodec}, which defines the envelope format. {@code PeerCodecTest} fails until a new message's bytes are
+ * pinned there.
  */
 @SuppressWarnings("ArrayRecordComponent")
 public sealed interface PeerMessage {
@@ -22,9 +23,8 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * Whether this message goes over the connection for data, so that other messages need not wait for it. Probes of
-     * the log go there too, although they are small: so an answer to one shows that no earlier entries are still in
-     * flight.
+     * Whether this message uses the bulk connection, so that other messages are not queued behind it. Log probes use it
+     * too, although they are small: a response to one then shows that no earlier entries are still in flight.
      */
     default boolean isBulk() {
         return false;
@@ -84,8 +84,8 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * Answers that the batch was not appended. If {@code expectedSerial} > 0, the sender has to resend from that number
-     * on.
+     * Reports that the batch was not appended. If {@code expectedSerial} > 0, the sender has to resend from that
+     * serial.
      */
     record ForwardRefused(long epoch, long expectedSerial) implements PeerMessage {
         @Override
@@ -99,10 +99,10 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * Asks for the receiver's name and cluster.
+     * Requests the receiver's name and cluster.
      *
-     * @param asked the address to which this was sent. The answer repeats it, because the node may have another one for
-     *     itself
+     * @param probedAddress the address to which this was sent. The response echoes it, because the node may advertise a
+     *     different one
      */
     record Hello(String asked) implements PeerMessage {
         @Override
@@ -116,12 +116,12 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * Answers a {@link Hello}.
+     * The response to a {@link Hello}.
      *
      * @param clusterId null if the sender does not belong to a cluster
-     * @param knowsAsker whether a member of that cluster has the id or address of the node that asked
-     * @param leaderId empty if not known, like its addresses
-     * @param asked from the {@link Hello}
+     * @param knowsRequester whether a member of that cluster has the requester's id or address
+     * @param leaderId empty if unknown, like its addresses
+     * @param probedAddress from the {@link Hello}
      */
     record HelloAnswer(
             String id,
@@ -171,7 +171,7 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * Tells whoever wants to lead what the calendar shows at the sender, in milliseconds. Only for members that read state
+     * Reports the sender's cluster wall clock to a candidate, in milliseconds. Sent only to members that read format
      * level 6.
      */
     record Calendar(long millis) implements PeerMessage {
@@ -186,8 +186,8 @@ public sealed interface PeerMessage {
     }
 
     /**
-     * Tells whoever wants to lead that the sender's directory was put back from a backup. Only for members that read state
-     * level 6.
+     * Reports to a candidate that the sender's directory was restored from a backup. Sent only to members that read
+     * format level 6.
      */
     record Restored() implements PeerMessage {
         @Override
@@ -198,7 +198,7 @@ public sealed interface PeerMessage {
         }
     }
 
-    /** The first configuration of a fixed membership, for the others, which all have empty directories. */
+    /** The first configuration of a static membership, sent to the other members, which all have empty directories. */
     record InitialConfiguration(byte[] configuration) implements PeerMessage {
         @Override
         public void write(WireWriter out) {
@@ -245,7 +245,7 @@ public sealed interface PeerMessage {
             UNREACHABLE(3),
             CONFLICT(4),
             UNKNOWN_MEMBER(5),
-            /** The receiver is not the leader, or has too many requests: ask again. */
+            /** The receiver is not the leader, or has too many requests: retry. */
             TRY_AGAIN(6);
 
             private final int number;
@@ -265,7 +265,7 @@ public sealed interface PeerMessage {
             }
         }
 
-        /** For people, on one line whatever another member sent: logs and answers quote it. */
+        /** Returns the text on one line, whatever the peer sent, because logs and responses quote it. */
         @Override
         public String text() {
             return PeerCodec.onOneLine(text);
@@ -281,7 +281,7 @@ public sealed interface PeerMessage {
         }
     }
 
-    /** A piece of a snapshot, for a member that needs entries which the log no longer has. */
+    /** A chunk of a snapshot, for a member that needs entries which the log no longer has. */
     record SnapshotChunk(long term, long index, long transferId, long offset, boolean last, byte[] bytes)
             implements PeerMessage {
         @Override
@@ -305,7 +305,7 @@ public sealed interface PeerMessage {
         }
     }
 
-    /** Asks for the piece at {@code nextOffset}, or tells that the snapshot is installed. */
+    /** Requests the chunk at {@code nextOffset}, or reports that the snapshot is installed. */
     record SnapshotProgress(long transferId, long nextOffset, boolean installed) implements PeerMessage {
         @Override
         public void write(WireWriter out) {

@@ -5,7 +5,7 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.tls.NodeTls;
 import org.jspecify.annotations.Nullable;
 
-/** Sends messages to other nodes. There are real connections, and a simulated network for tests. */
+/** Sends messages to other nodes, over real connections or a simulated network in tests. */
 public interface PeerNetwork {
     /** Sends a message to a Raft address. Never blocks; the message may be lost. */
     void send(String raftAddress, Envelope message);
@@ -20,13 +20,13 @@ public interface PeerNetwork {
         return null;
     }
 
-    /** Whether each sender is the node that it says it is. */
+    /** Whether senders are authenticated. */
     default boolean verifies() {
         NodeTls tls = tls();
         return tls != null && !tls.prefers();
     }
 
-    /** The number of connections of others that came without TLS. */
+    /** Returns the number of inbound plaintext connections. */
     default int plainConnections() {
         return 0;
     }

@@ -25,20 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The port to which other members connect: one thread accepts, one reads each connection. Anybody may connect, so a
- * greeting is due at once and the number of connections is bounded. Connections of senders that are not members are
- * closed first, and can use little memory.
+ * The port to which other members connect: one thread accepts, and one reads each connection. Any host may connect, so
+ * the greeting has a short timeout and the number of connections is bounded. Connections of non-members are evicted
+ * first, and may use little memory.
  */
 public final class PeerPort {
-    /** Most connections at a time. Each member needs two. */
+    /** The maximum number of connections. Each member needs two. */
     public static final int MAX_INBOUND = 64;
 
-    /** A connection that is silent for this time is closed. Members send every second, or connect again. */
+    /** A connection that is idle for this long is closed. Members send every second, or reconnect. */
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Well within the patience of {@link Pulses}. */
+    /** Well within the timeout of {@link Pulses}. */
     private static final int CHECK_MS = 1_000;
-    /** Longest pause within a frame, because its memory is already allocated. */
+    /** The maximum pause within a frame, because its memory is already allocated. */
     private static final int FRAME_TIMEOUT_MS = 5_000;
 
     private static final int GREETING_TIMEOUT_MS = 2_000;
@@ -62,26 +62,29 @@ public final class PeerPort {
 
     /** Receives events on the threads that read the connections. The source is the address of the other end. */
     public interface Listener {
-        /** The other end showed the certificate of a member. This comes before its greeting. */
+        /** Called when the peer has presented a member's certificate, before its greeting. */
         default void verified(HostPort source, TlsConnection connection) {}
 
-        /** A greeting arrived. {@code start} is the random number of the process that sent it. */
+        /** Called when a greeting has arrived. {@code processId} is the random id of the sending process. */
         void greeted(HostPort source, long start);
 
         /**
-         * A frame arrived. An IllegalArgumentException closes the connection.
+         * Called when a frame has arrived. An IllegalArgumentException closes the connection.
          *
-         * @param atLeisure whether the frame is small, and the last one that has come: then its thread has time
+         * @param inline whether the frame is small and no further one is buffered, so that this thread can afford to
+         *     process it
          */
         void received(HostPort source, byte[] frame, boolean atLeisure);
 
-        /** Whether the process at the other end is a member's. */
+        /** Whether the remote process is a member. */
         boolean isMember(HostPort source);
 
         void ended(HostPort source);
     }
 
-    /** @param tls the certificates of this node; null to let in everybody */
+    /**
+     * @param tls this node's certificates; null to accept unauthenticated peers
+     */
     public PeerPort(InetSocketAddress at, @Nullable NodeTls tls, Listener listener, Consumer<Thread> starter)
             throws IOException {
         this.port = at.getPort();
@@ -111,11 +114,12 @@ public final class PeerPort {
                 closeSilent(System.nanoTime());
                 admit(server.accept());
             } catch (SocketTimeoutException nobody) {
-                // looks after the connections again
+                // check the connections again
             } catch (IOException | OutOfMemoryError e) {
                 if (!closed) {
                     refused.add("cannot accept a connection on raft port " + port + ": " + e, System.nanoTime());
-                    // Mostly the process has no file descriptors or threads left, so the next try would fail at once.
+                    // Usually the process has no file descriptors or threads left, so an immediate retry would fail
+                    // too.
                     LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
                 }
             }
@@ -211,7 +215,7 @@ public final class PeerPort {
         }
     }
 
-    /** A member that connects again may have lost the old connection without this side noticing it. */
+    /** Closes superseded connections: a member that reconnects may have lost the old one without this side noticing. */
     private void closeReplaced(InboundConnection newest) throws IOException {
         for (InboundConnection other : inbound) {
             if (newest.replaces(other)) {
@@ -220,7 +224,7 @@ public final class PeerPort {
         }
     }
 
-    /** The number of connections that came without TLS. */
+    /** Returns the number of plaintext connections. */
     int plain() {
         return (int) inbound.stream().filter(c -> c.greeted && c.tls == null).count();
     }
@@ -284,7 +288,7 @@ public final class PeerPort {
             }
             Thread accepting = acceptor;
             if (accepting != null) {
-                accepting.join(CHECK_MS); // the system keeps the port while a thread waits at it
+                accepting.join(CHECK_MS); // the OS keeps the port bound while a thread is blocked in accept
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
