@@ -11,15 +11,15 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Whose certificates a client accepts. */
+/** Builds the SSL context that decides which server certificates a client trusts. */
 public final class ClientTrust {
     private ClientTrust() {}
 
     /**
-     * The context of a client.
+     * Returns a client's SSL context.
      *
-     * @param tls null for what Java trusts
-     * @throws IllegalStateException when the file cannot be used, with the cause and the cure
+     * @param tls null for the JVM's default trust store
+     * @throws IllegalStateException with the cause and the remedy, if the file cannot be used
      */
     public static SSLContext context(@Nullable Tls tls) {
         try {

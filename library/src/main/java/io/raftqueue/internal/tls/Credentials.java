@@ -8,12 +8,12 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node shows to others, and whom it trusts.
+ * A node's certificates, and whom it trusts.
  *
- * @param chain the own certificate, then those between it and its authority
- * @param members for connections between members, with certificates on both sides
- * @param https for clients, who need no certificate
- * @param trust who is a member; null for a server that speaks to clients alone
+ * @param chain the node's certificate, followed by the intermediate certificates
+ * @param members the context for peer connections, with mutual authentication
+ * @param https the context for clients, which need no certificate
+ * @param trust decides who is a member; null for a server that serves only clients
  */
 record Credentials(
         List<X509Certificate> chain,
@@ -25,7 +25,7 @@ record Credentials(
         return chain.get(0);
     }
 
-    /** When the first certificate of the chain expires. */
+    /** Returns the earliest expiry time in the chain. */
     Instant expiresAt() {
         return chain.stream()
                 .map(one -> one.getNotAfter().toInstant())

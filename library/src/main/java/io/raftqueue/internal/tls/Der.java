@@ -43,7 +43,7 @@ public final class Der {
         }
     }
 
-    /** One value made of these parts. */
+    /** Encodes one value from the concatenation of these parts. */
     public static byte[] value(int tag, byte[]... parts) {
         var contents = new ByteArrayOutputStream();
         for (byte[] part : parts) {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A member, as a certificate names it: by the URI {@code urn:raftqueue:CLUSTER:ID}, or, if the certificate has no such
- * URI, by a DNS name. Of {@code node01.shop.internal}, the first part is the id and the rest stands for the cluster; the
- * first part {@code *} stands for any id.
+ * A member's identity in a certificate: the URI {@code urn:raftqueue:CLUSTER:ID} or, if the certificate has no such
+ * URI, a DNS name. In {@code node01.shop.internal}, the first label is the id and the rest identifies the cluster; the
+ * label {@code *} matches any id.
  */
 record MemberName(String cluster, String id) {
     private static final String URN = "urn:raftqueue:";
@@ -46,7 +46,7 @@ record MemberName(String cluster, String id) {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
             return names == null ? List.of() : names;
         } catch (CertificateParsingException e) {
-            return List.of(); // it names nobody whom this node could check
+            return List.of(); // it has no name that this node could verify
         }
     }
 

@@ -13,7 +13,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which certificates are those of members of the same cluster, and says why others are not. It decides again
+ * Decides which certificates belong to members of the same cluster, and explains why others do not. It checks again
  * after each handshake and each reload, because the JDK does not verify the certificate of a resumed session.
  */
 final class MemberTrust extends X509ExtendedTrustManager {
@@ -21,10 +21,10 @@ final class MemberTrust extends X509ExtendedTrustManager {
     private final Set<String> clusters;
 
     /**
-     * @param authorities null if the context of the application verifies them in the handshake
-     * @param own the certificate of this node
-     * @param id the id of this node; empty when it is not known yet
-     * @throws CertificateException when the own certificate does not name this node, with the cure
+     * @param authorities null if the application's context verifies them in the handshake
+     * @param localCertificate this node's certificate
+     * @param id this node's id; empty if it is not known yet
+     * @throws CertificateException with the remedy, if the local certificate does not name this node
      */
     MemberTrust(@Nullable X509ExtendedTrustManager authorities, X509Certificate own, String id)
             throws CertificateException {
@@ -44,9 +44,9 @@ final class MemberTrust extends X509ExtendedTrustManager {
     }
 
     /**
-     * The names that the certificate gives its owner in this cluster.
+     * Verifies the chain, and returns the names that it gives its owner in this cluster.
      *
-     * @throws CertificateException with the cause and the cure
+     * @throws CertificateException with the cause and the remedy
      */
     List<MemberName> members(X509Certificate[] chain, boolean ofClient) throws CertificateException {
         Instant now = Instant.now();
@@ -57,7 +57,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
                 throw new CertificateException(
                         "its certificate expired at " + until + ": give it a new one of the same authority");
             } else if (now.isBefore(from)) {
-                // Without the time of this look: one cause has one text, so that it is logged once.
+                // The current time is omitted, so that one cause has one text and is logged once.
                 throw new CertificateException("its certificate is valid only from " + from
                         + " on, and the clock here is not there yet: compare the clocks of both machines");
             }

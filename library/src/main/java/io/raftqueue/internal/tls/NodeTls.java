@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificates of a running node or HTTP server as they are now. Changed files are read again; bad ones are refused
- * in the log, and the old certificates stay. Thread-safe.
+ * The current certificates of a running node or HTTP server. Changed files are reloaded; invalid ones are logged and
+ * rejected, and the old certificates stay in use. Thread-safe.
  */
 public final class NodeTls implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
@@ -40,31 +40,31 @@ public final class NodeTls implements AutoCloseable {
     private static final long ASK_SECONDS = 10;
     private static final long WARNING_DAYS = 30;
 
-    /** The protocol of the connection for data, and that of the other one. */
+    /** The ALPN protocols of the bulk data connection and of the control connection. */
     private static final String DATA = "raftqueue-data";
 
     private static final String REST = "raftqueue";
 
     private final Tls tls;
-    /** The id of the member, empty until it is known; null for a server that speaks to clients alone. */
+    /** The member's id, empty until it is known; null for a server that serves only clients. */
     private volatile @Nullable String member;
 
     private volatile Predicate<String> lockedOut = id -> false;
 
-    /** The connections to other members that were let in, and may have to end. */
+    /** The authenticated peer connections, which may have to be closed later. */
     private final Set<TlsConnection> open = ConcurrentHashMap.newKeySet();
 
     private final ScheduledExecutorService looks;
     private volatile Credentials now;
 
-    /** What was read, and what was found at the last look. Only used by the thread that looks. */
+    /** The file contents last loaded, and those seen at the last check. Confined to the reload thread. */
     private @Nullable Map<Path, byte[]> read;
 
     private @Nullable Map<Path, byte[]> seen;
     private @Nullable String refused;
 
     private int refusals;
-    /** The number of days at the last warning. */
+    /** The days left at the last warning. */
     private long warnedAt = Long.MAX_VALUE;
 
     private NodeTls(Tls tls, @Nullable String member) {
@@ -88,19 +88,19 @@ public final class NodeTls implements AutoCloseable {
     }
 
     /**
-     * Reads the certificates of a member, which others must accept.
+     * Loads a member's certificates, which its peers must accept.
      *
-     * @param id its id, or empty if only its directory knows it: then call {@link #isMember} later
-     * @throws IllegalStateException with the cause and the cure
+     * @param id its id, or empty if only its directory knows it: then call {@link #setMemberId} later
+     * @throws IllegalStateException with the cause and the remedy
      */
     public static NodeTls ofMember(Tls tls, String id) {
         return new NodeTls(tls, id);
     }
 
     /**
-     * The node has this id, and its certificate must name it.
+     * Sets this node's id, which its certificate must name.
      *
-     * @throws IllegalStateException with the cause and the cure
+     * @throws IllegalStateException with the cause and the remedy
      */
     public void isMember(String id) {
         if (!id.equals(member)) {
@@ -112,50 +112,56 @@ public final class NodeTls implements AutoCloseable {
     }
 
     /**
-     * Reads the certificate of a server for clients. It may be of any authority, and need not name one.
+     * Loads the certificate of a server for clients. It may be issued by any authority, and the files need not include
+     * one.
      *
-     * @throws IllegalStateException with the cause and the cure
+     * @throws IllegalStateException with the cause and the remedy
      */
     public static NodeTls ofServer(Tls tls) {
         return new NodeTls(tls, null);
     }
 
-    /** For connections between members: both sides show a certificate. It changes, so ask for each connection. */
+    /**
+     * Returns the context for peer connections, with mutual authentication. It changes on reload, so get it for each
+     * connection.
+     */
     public SSLContext members() {
         return now.members();
     }
 
-    /** For clients, which need no certificate. It changes, so ask for each connection. */
+    /**
+     * Returns the context for clients, which need no certificate. It changes on reload, so get it for each connection.
+     */
     public SSLContext https() {
         return now.https();
     }
 
     /**
-     * Lets nobody in any more whose certificate names one of these members, although it is still good: somebody else may
-     * have its key. Those who are in have to leave within a second.
+     * Rejects certificates that name one of these members even though they are valid, because their key may be
+     * compromised. Existing connections are closed within a second.
      *
-     * @param refused asked by its id on any thread, so its answer may change
+     * @param denied tests a member id; called on any thread, and its result may change
      */
     public void lockOut(Predicate<String> refused) {
         lockedOut = refused;
     }
 
-    /** Whether plain connections are accepted, too. */
+    /** Whether plaintext connections are also accepted. */
     public boolean prefers() {
         return tls.prefers();
     }
 
-    /** Whole days until the own certificate, or one between it and its authority, expires; negative afterwards. */
+    /** Returns the whole days until the node's certificate or an intermediate one expires; negative afterwards. */
     public long daysLeft() {
         return Math.floorDiv(Duration.between(Instant.now(), now.expiresAt()).toMillis(), TimeUnit.DAYS.toMillis(1));
     }
 
     /**
-     * Makes a connection to another member secure.
+     * Performs the TLS handshake on a connection to another member.
      *
-     * @param data whether it is for data
-     * @param millis the most time for it
-     * @throws IOException with the cause and the cure, if one side refuses the other
+     * @param data whether the connection is for bulk data
+     * @param millis the handshake timeout
+     * @throws IOException with the cause and the remedy, if either side rejects the other
      */
     public TlsConnection connect(Socket socket, boolean data, int millis) throws IOException {
         Credentials own = now;
@@ -170,9 +176,9 @@ public final class NodeTls implements AutoCloseable {
     }
 
     /**
-     * As {@link #connect}, for a connection that another member began.
+     * Like {@link #connect}, for a connection that another member opened.
      *
-     * @param in the bytes of the socket from the first one on
+     * @param in the socket's input, from its first byte
      */
     public TlsConnection accept(Socket socket, InputStream in, int millis) throws IOException {
         Credentials own = now;
@@ -216,9 +222,10 @@ public final class NodeTls implements AutoCloseable {
     }
 
     /**
-     * Ends the connections of those who would not be let in now. They connect again when they have what it takes.
+     * Closes the connections of peers that would no longer be accepted. They reconnect once they have a valid
+     * certificate.
      *
-     * @param all whether to verify all again, and not only those that have expired
+     * @param all whether to verify all connections again, not only expired and locked-out ones
      */
     private void endRefused(boolean all) {
         open.removeIf(connection -> !connection.isOpen());
@@ -234,7 +241,7 @@ public final class NodeTls implements AutoCloseable {
         }
     }
 
-    /** Why the other side refused a connection, or was refused, for people. */
+    /** Returns a description for operators of why either side rejected a connection. */
     public String reason(IOException e) {
         String text = e.getMessage() == null ? e.toString() : e.getMessage();
         if (text.contains("Empty client certificate chain")) {
@@ -275,8 +282,8 @@ public final class NodeTls implements AutoCloseable {
             }
             refused = null;
             refusals = 0;
-        } catch (RuntimeException | Error e) { // whatever it is: otherwise this would be the last look
-            // The first time, somebody may be replacing the files just now.
+        } catch (RuntimeException | Error e) { // catch everything, or the scheduled task would be cancelled
+            // The first failure is not logged: the files may be being replaced right now.
             String why = e instanceof IllegalStateException ? e.getMessage() : e.toString();
             refusals = Objects.equals(refused, why) ? refusals + 1 : 1;
             refused = why;
@@ -286,7 +293,10 @@ public final class NodeTls implements AutoCloseable {
         }
     }
 
-    /** New files count once they were the same at two looks, because somebody may still write them. */
+    /**
+     * Returns the new credentials, or null. Files count only once they are unchanged between two checks, because they
+     * may still be being written.
+     */
     private @Nullable Credentials changed(PemFiles files) {
         Map<Path, byte[]> found = files.contents();
         boolean settled = PemFiles.same(seen, found);
@@ -306,7 +316,7 @@ public final class NodeTls implements AutoCloseable {
         }
         Credentials next = ofApplication(context);
         if (next.chain().equals(now.chain())) {
-            now = next; // many applications make a new context at each call
+            now = next; // many applications create a new context on each call
             return null;
         }
         return next;
@@ -332,7 +342,7 @@ public final class NodeTls implements AutoCloseable {
         Credentials read = files.read(contents, member);
         try {
             if (read.trust() != null) {
-                // This also loads all that a handshake needs. On a busy machine the first one would take too long.
+                // This also warms up the handshake code. On a busy machine the first real handshake would time out.
                 TrialHandshake.ofMembers(read.members());
             }
             return accepted(read);
@@ -341,7 +351,7 @@ public final class NodeTls implements AutoCloseable {
         }
     }
 
-    /** Others with the same trust must let this node in. */
+    /** Verifies that peers with the same trust settings would accept this node. */
     private static Credentials accepted(Credentials read) throws CertificateException {
         if (read.trust() != null) {
             X509Certificate[] chain = read.chain().toArray(X509Certificate[]::new);
@@ -355,7 +365,7 @@ public final class NodeTls implements AutoCloseable {
         return new IllegalStateException(tls + " cannot be used: " + e.getMessage(), e);
     }
 
-    /** Looks at the files no more. What was handed out goes on working. */
+    /** Stops watching the files. Existing contexts and connections keep working. */
     @Override
     public void close() {
         looks.shutdownNow();

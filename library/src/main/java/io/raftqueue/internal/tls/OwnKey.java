@@ -10,8 +10,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offers one key to everybody. The JDK's own key manager offers nothing to a server that does not trust its authority, so
- * that the server could only say that there was no certificate.
+ * A key manager that offers its one key to every peer. The JDK's default offers nothing to a server that does not trust
+ * its authority, so the server could only report that there was no certificate.
  */
 final class OwnKey extends X509ExtendedKeyManager {
     private static final String ALIAS = "node";

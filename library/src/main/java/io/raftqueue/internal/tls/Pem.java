@@ -31,12 +31,14 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
     private static final Pattern END = Pattern.compile("-----END [A-Z0-9 ]+-----\\z");
 
     private static final byte[] VERSION_0 = {Der.INTEGER, 1, 0};
-    /** The names of the two kinds of keys in a PKCS#8 key; RSA has an empty parameter. */
+    /** The algorithm identifiers of RSA and EC in a PKCS#8 key; RSA has an empty parameter. */
     private static final byte[] RSA = HexFormat.of().parseHex("06092a864886f70d0101010500");
 
     private static final byte[] EC = HexFormat.of().parseHex("06072a8648ce3d0201");
 
-    /** @throws IllegalStateException when the file holds something else, with the cause and the cure */
+    /**
+     * @throws IllegalStateException with the cause and the remedy, if the file holds something else
+     */
     static Pem parse(Path file, byte[] bytes) {
         String text = AsciiFile.text(bytes);
         var keys = new ArrayList<PrivateKey>();
@@ -96,7 +98,7 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
             }
             case "ENCRYPTED PRIVATE KEY" -> throw encrypted();
             case "EC PARAMETERS", "DH PARAMETERS" -> {
-                // openssl writes them before a key, which has them, too
+                // openssl writes them before a key, which also contains them
             }
             case "CERTIFICATE REQUEST", "NEW CERTIFICATE REQUEST" ->
                 throw new IllegalArgumentException(
@@ -134,7 +136,7 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
         return Der.value(Der.SEQUENCE, VERSION_0, Der.value(Der.SEQUENCE, algorithm), Der.value(Der.OCTETS, key));
     }
 
-    /** An older EC key names its curve after the number. */
+    /** Returns the algorithm identifier of a SEC 1 key, which names its curve after the private value. */
     private static byte[] ecWithCurve(byte[] key) {
         Der fields = new Der(new Der(key).next(Der.SEQUENCE));
         fields.next(Der.INTEGER);
@@ -155,7 +157,7 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
             try {
                 return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
             } catch (InvalidKeySpecException e) {
-                // of another kind
+                // try the next algorithm
             }
         }
         throw new InvalidKeySpecException(

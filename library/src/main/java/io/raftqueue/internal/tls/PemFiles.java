@@ -23,8 +23,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One PEM file with everything, or a directory as cert-manager and Kubernetes write it. All errors are
- * IllegalStateExceptions with the cause and the cure.
+ * One PEM file with everything, or a directory in the layout of cert-manager and Kubernetes. All errors are
+ * IllegalStateExceptions with the cause and the remedy.
  */
 final class PemFiles {
     private static final String CERTIFICATE = "tls.crt";
@@ -38,7 +38,7 @@ final class PemFiles {
         this.path = path;
     }
 
-    /** The bytes of all files, by which a change is noticed. */
+    /** Returns the contents of all files, which are compared to detect changes. */
     Map<Path, byte[]> contents() {
         var contents = new LinkedHashMap<Path, byte[]>();
         if (!Files.isDirectory(path)) {
@@ -78,7 +78,9 @@ final class PemFiles {
                 && one.entrySet().stream().allMatch(e -> Arrays.equals(e.getValue(), other.get(e.getKey())));
     }
 
-    /** @param member the id of the member; null for a server that speaks to clients alone */
+    /**
+     * @param member the member's id; null for a server that serves only clients
+     */
     Credentials read(Map<Path, byte[]> contents, @Nullable String member) {
         List<Pem> files = contents.entrySet().stream()
                 .map(file -> Pem.parse(file.getKey(), file.getValue()))
@@ -95,7 +97,7 @@ final class PemFiles {
                 files.stream().flatMap(file -> file.certificates().stream()).toList();
         try {
             List<X509Certificate> chain = chain(keys.get(0), all);
-            // A directory says which are trusted. In one file these are all that can sign others.
+            // In a directory, ca.crt has the trusted certificates. In a single file, all CA certificates are trusted.
             Stream<X509Certificate> trusted = files.size() == 1
                     ? all.stream().filter(one -> one.getBasicConstraints() >= 0 || isSignedBy(one, one))
                     : files.stream()
@@ -118,7 +120,7 @@ final class PemFiles {
         }
     }
 
-    /** The certificate of the key, followed by those that signed one another, without the authority itself. */
+    /** Returns the key's certificate followed by its intermediates, without the root. */
     private List<X509Certificate> chain(PrivateKey key, List<X509Certificate> all) throws GeneralSecurityException {
         var chain = new ArrayList<X509Certificate>();
         X509Certificate next = null;

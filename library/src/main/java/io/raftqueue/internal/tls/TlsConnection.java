@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection between two members within TLS. It differs from an SSLSocket where members need it: many records leave in
- * one system call, a read that times out loses nothing, the handshake ends in time, and closing never waits. One thread
- * may read while others write. After the handshake, the channel of its socket may be made non-blocking: then a read that would
- * wait times out at once.
+ * A TLS connection between two members. Unlike an SSLSocket, it writes many records in one system call, loses nothing
+ * when a read times out, bounds the whole handshake, and never blocks on close. One thread may read while others write.
+ * After the handshake, the socket's channel may be made non-blocking: a read that would block then times out
+ * immediately.
  */
 public final class TlsConnection implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsConnection.class);
@@ -39,8 +39,8 @@ public final class TlsConnection implements AutoCloseable {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     /**
-     * Strangers can begin handshakes at any rate. Only a few compute at a time, so that enough of the processor is left
-     * for members. Nobody waits for others' bytes here.
+     * Limits concurrent handshake computations, because unauthenticated peers can start handshakes at any rate and
+     * would starve members of CPU. Never held while waiting for the network.
      */
     private static final Semaphore COMPUTING =
             new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
@@ -51,24 +51,26 @@ public final class TlsConnection implements AutoCloseable {
     private final OutputStream out;
     private final ReentrantLock writing = new ReentrantLock();
 
-    /** Encrypted bytes that the connection has not taken yet. */
+    /** Encrypted bytes that have not been written yet. */
     @GuardedBy("writing")
     private final ByteBuffer sent;
-    /** Bytes of the connection that are not decrypted yet. Ready to be read, like {@link #decrypted}. */
+    /** Received bytes that are not decrypted yet. Kept in read mode, like {@link #decrypted}. */
     private final ByteBuffer received;
 
     private final ByteBuffer decrypted;
     private final int record;
     private List<MemberName> members = List.of();
 
-    /** @param in the bytes of the socket, which may have been looked at before */
+    /**
+     * @param in the socket's input, which may have been peeked at
+     */
     TlsConnection(SSLEngine engine, Socket socket, InputStream in) throws IOException {
         this.engine = engine;
         this.socket = socket;
         this.in = in;
         this.out = socket.getOutputStream();
         this.record = engine.getSession().getPacketBufferSize();
-        // Only those who connect send much. The others are many, and may be strangers.
+        // Only the connecting side sends much. Accepted connections are many, and may be unauthenticated.
         this.sent = ByteBuffer.allocate(engine.getUseClientMode() ? GATHER + record : 2 * record)
                 .flip();
         this.received = ByteBuffer.allocate((engine.getUseClientMode() ? 2 : 4) * record)
@@ -77,7 +79,7 @@ public final class TlsConnection implements AutoCloseable {
                 .flip();
     }
 
-    /** Agrees with the other side on keys, within {@code millis} altogether. */
+    /** Performs the handshake, within {@code millis} in total. */
     void handshake(int millis) throws IOException {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         try {
@@ -130,7 +132,7 @@ public final class TlsConnection implements AutoCloseable {
                 write(NOTHING);
             }
         } catch (IOException gone) {
-            // then it hears nothing
+            // the peer has gone, and gets no alert
         }
     }
 
@@ -171,7 +173,7 @@ public final class TlsConnection implements AutoCloseable {
                 .toArray(X509Certificate[]::new);
     }
 
-    /** Whether the other side shows the certificate of a client. */
+    /** Whether the peer is the TLS client. */
     boolean isOfClient() {
         return !engine.getUseClientMode();
     }
@@ -180,13 +182,13 @@ public final class TlsConnection implements AutoCloseable {
         members = names;
     }
 
-    /** Whether a certificate of the other side has expired since it was verified. */
+    /** Whether a certificate of the peer has expired since it was verified. */
     boolean isExpired() throws SSLPeerUnverifiedException {
         Instant now = Instant.now();
         return Stream.of(chain()).anyMatch(one -> one.getNotAfter().toInstant().isBefore(now));
     }
 
-    /** Whether the certificate of the other side is that of this member. */
+    /** Whether the peer's certificate belongs to this member. */
     public boolean isOf(String id) {
         return members.stream().anyMatch(name -> name.is(id));
     }
@@ -195,12 +197,12 @@ public final class TlsConnection implements AutoCloseable {
         return members.stream().anyMatch(name -> ids.test(name.id()));
     }
 
-    /** The names in the certificate of the other side, for people. */
+    /** Returns the names in the peer's certificate, for display. */
     public String owner() {
         return MemberTrust.text(members);
     }
 
-    /** What the caller asked for as its protocol; empty if it asked for none. */
+    /** Returns the negotiated ALPN protocol; empty if there is none. */
     public String protocol() {
         String agreed = engine.getApplicationProtocol();
         return agreed == null ? "" : agreed;
@@ -211,9 +213,9 @@ public final class TlsConnection implements AutoCloseable {
     }
 
     /**
-     * Writes the bytes. Blocks while the other side reads nothing; {@link #close} ends that.
+     * Writes the bytes. Blocks while the peer is not reading; {@link #close} unblocks it.
      *
-     * @return false if the channel does not block, and took only a part: call it again, even if no bytes remain
+     * @return false if the channel is non-blocking and the write was partial: call it again, even if no bytes remain
      */
     public boolean write(ByteBuffer bytes) throws IOException {
         writing.lock();
@@ -258,17 +260,17 @@ public final class TlsConnection implements AutoCloseable {
         return !sent.hasRemaining();
     }
 
-    /** What the other side sends. A SocketTimeoutException loses nothing. */
+    /** Returns the decrypted input. A SocketTimeoutException loses nothing. */
     public InputStream input() {
         return new Input();
     }
 
-    /** What is sent to the other side, each call at once. */
+    /** Returns the output stream. Each write is sent immediately. */
     public OutputStream output() {
         return new Output();
     }
 
-    /** Waits for nothing: not for threads that write, and not for the other side. */
+    /** Closes the socket without waiting for writing threads or for the peer. */
     @Override
     public void close() {
         try {
@@ -307,7 +309,7 @@ public final class TlsConnection implements AutoCloseable {
             return got;
         }
 
-        /** Decrypts what is there, straight into the caller's array while whole records fit. */
+        /** Decrypts the buffered records, directly into the caller's array while whole records fit. */
         private int decrypt(ByteBuffer to) throws IOException {
             int from = to.position();
             boolean fits = to.remaining() >= decrypted.capacity();
@@ -316,13 +318,13 @@ public final class TlsConnection implements AutoCloseable {
                 decrypted.flip();
             }
             while (fits && result.bytesProduced() > 0 && to.remaining() >= decrypted.capacity()) {
-                result = engine.unwrap(received, to); // if it is at its end, the next read finds that again
+                result = engine.unwrap(received, to); // at the end of the stream, the next read detects that again
             }
             if (result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
                 compute();
             }
             if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
-                write(NOTHING); // new keys were agreed on
+                write(NOTHING); // a key update needs a response
             }
             if (result.getStatus() == Status.BUFFER_UNDERFLOW && to.position() == from) {
                 fill();

@@ -13,20 +13,20 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * A handshake of a node with itself, in memory. It shows whether other members with the same trust would accept this
- * one, and it is the only way to learn which certificate an application's SSLContext has.
+ * An in-memory handshake of a node with itself. It shows whether peers with the same trust settings would accept this
+ * node, and it is the only way to learn the certificate of an application's SSLContext.
  */
 final class TrialHandshake {
     private static final int ROUNDS = 50;
 
     private TrialHandshake() {}
 
-    /** The certificates of the context, verified on both sides as members do it. */
+    /** Returns the context's certificates, verified mutually as between members. */
     static List<X509Certificate> ofMembers(SSLContext context) throws SSLException {
         return certificates(context, context, true);
     }
 
-    /** The certificates that the context shows to clients, which are not verified. */
+    /** Returns the certificates that the context presents to clients, without verifying them. */
     static List<X509Certificate> ofServer(SSLContext context) throws GeneralSecurityException, SSLException {
         SSLContext anybody = SSLContext.getInstance("TLS");
         anybody.init(null, new TrustManager[] {new TrustsAll()}, null);
@@ -62,7 +62,7 @@ final class TrialHandshake {
                 && !"SSL_NULL_WITH_NULL_NULL".equals(engine.getSession().getCipherSuite());
     }
 
-    /** Reads what came, does the work that follows, and writes the answer. */
+    /** Reads the pending input, runs the delegated tasks, and writes the response. */
     private static void step(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
         ByteBuffer nothing = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize());
         boolean moved = true;

@@ -78,7 +78,7 @@ class FormatLevelsTest {
     @Test
     void onlyAConnectedMemberRulesOutALevel() {
         common(1, 2);
-        assertThat(levels.ceiling()).as("not heard from yet").isEqualTo(CommandCodec.LEVEL);
+        assertThat(levels.ceiling()).as("has not reported yet").isEqualTo(CommandCodec.LEVEL);
         told.put(2, CommandCodec.FIRST_LEVEL);
         common(1, 2);
         assertThat(levels.ceiling()).isEqualTo(CommandCodec.FIRST_LEVEL);

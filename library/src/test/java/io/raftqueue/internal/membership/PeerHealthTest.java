@@ -14,7 +14,7 @@ class PeerHealthTest {
 
     private final PeerHealth acquaintances = new PeerHealth(new UUID(0, 1), (to, message) -> {});
 
-    /** What people read as "last contact" is the time of it, also when the connection broke since. */
+    /** The "last contact" stays accurate even if the connection has broken since. */
     @Test
     void whoseConnectionBrokeIsAbsentAtOnceAndWasHeardWhenItWasHeard() {
         long heard = TimeUnit.SECONDS.toNanos(10);
@@ -32,7 +32,7 @@ class PeerHealthTest {
         assertThat(acquaintances.present(OTHER, now)).isTrue();
     }
 
-    /** Whoever is refused a send has to learn on which machine to make room; it is seldom the one that was asked. */
+    /** A rejected sender must learn which machine needs disk space; it is rarely the one that it called. */
     @Test
     void membersWhoseDisksAreNearlyFullAreNamed() {
         var members = new Configuration(

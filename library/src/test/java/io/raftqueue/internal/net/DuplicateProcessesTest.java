@@ -7,7 +7,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Two processes in the name of one data directory: successors are heard, twins are not. */
+/** Two processes with the identity of one data directory: a successor is accepted, a duplicate is not. */
 class DuplicateProcessesTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final UUID NODE = new UUID(1, 1);

@@ -9,7 +9,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Frames that are announced and do not come cost a bounded part of the memory. */
+/** Frames that are announced but never arrive use a bounded amount of memory. */
 @Timeout(180)
 public class FrameMemoryTest {
     private static final int MEBI = 1 << 20;

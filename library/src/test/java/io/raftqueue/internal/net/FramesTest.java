@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What comes over a connection: whole, as it was sent, or the end of the connection. */
+/** A frame arrives intact, or the connection is closed. */
 public class FramesTest {
     private static byte[] frame(byte[] payload) {
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + payload.length);

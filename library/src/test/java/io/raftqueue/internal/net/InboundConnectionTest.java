@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** Who has to go when too many are connected to the Raft port. */
+/** The eviction order when the Raft port has too many connections. */
 class InboundConnectionTest {
     private static InboundConnection connection(boolean greeted, boolean spoke, long heardAt) {
         var connection = new InboundConnection(new Socket());
@@ -44,7 +44,7 @@ class InboundConnectionTest {
         assertThat(InboundConnection.beyond(64, all)).isEmpty();
     }
 
-    /** Else the thread that accepts ends, and nobody is let in any more. */
+    /** Otherwise the accept thread would die, and no more connections would be accepted. */
     @Test
     void theChoiceIsMadeWhileTheyAllSpeak() throws Exception {
         List<InboundConnection> all = new ArrayList<>();

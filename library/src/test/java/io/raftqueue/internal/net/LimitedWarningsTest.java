@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What anybody can bring about any number of times fills no log. */
+/** Warnings that any peer can trigger at any rate do not flood the log. */
 class LimitedWarningsTest {
     @Test
     void areSaidAFewTimesAMinuteThenCounted() {

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The way out to a member that has a certificate, or gets one later. The buffers of its sockets are smaller than a record. */
+/**
+ * The outbound link to a member that has a certificate, or gets one later. The socket buffers are smaller than a TLS
+ * record.
+ */
 @Timeout(60)
 class LinkOverTlsTest {
     private static final int TLS_HANDSHAKE = 0x16;
@@ -89,7 +92,7 @@ class LinkOverTlsTest {
                 try {
                     secure = overTls(member.accept());
                 } catch (IOException notYet) {
-                    // it tries for a short time only, and then again
+                    // each attempt has a short timeout, and is retried
                 }
             }
             assertThat(FramesTest.read(in)).isEqualTo(large);
@@ -98,7 +101,7 @@ class LinkOverTlsTest {
         assertThat(new String(FramesTest.read(secure))).isEqualTo("next");
     }
 
-    /** Members may have moved, and now another one has this address. */
+    /** Members may have moved, so that another one now has this address. */
     @Test
     void whatIsForOneMemberIsNotSentToAnother() throws Exception {
         link.send("for node03".getBytes(), "node03");
@@ -114,7 +117,7 @@ class LinkOverTlsTest {
         }
     }
 
-    /** Writes end anywhere in records and frames. */
+    /** Partial writes may end anywhere in a record or frame. */
     @Test
     void framesArriveWholeAndInOrderThroughFullBuffers() throws Exception {
         Random random = new Random(1);
@@ -137,7 +140,7 @@ class LinkOverTlsTest {
         }
     }
 
-    /** Such a connection gets no pulses, so it is made anew every few seconds. */
+    /** Such a connection gets no keepalives, so it is reopened every few seconds. */
     @Test
     void aNewConnectionToTheWrongMemberIsNoEndOfTheTrouble() throws Exception {
         var often = await().pollInterval(Duration.ofMillis(5));

@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The bytes between members: pinned, and never a danger to who reads them. */
+/** The wire format between members is pinned, and safe to decode from untrusted input. */
 public class PeerCodecTest {
     private static final UUID CLUSTER = new UUID(0x1111, 0x2222);
     private static final UUID SENDER = new UUID(0x3333, 0x4444);
@@ -158,7 +158,7 @@ public class PeerCodecTest {
         assertThatThrownBy(() -> PeerCodec.decode(noMembers)).hasMessageContaining("without members");
     }
 
-    /** They stand in log lines. */
+    /** Both appear in log lines. */
     @Test
     void aNameOfSeveralLinesIsRefusedAndATextForPeopleIsPutOnOne() {
         for (String name : List.of("node01\nERROR all is lost", "node01\r", "\u0000", "a\u2028b", "\u001b[31m")) {
@@ -178,7 +178,7 @@ public class PeerCodecTest {
         }
     }
 
-    /** A member would stop at it, and again at each start. */
+    /** A member would stop at such an entry, again on every start. */
     @Test
     void whatNobodyCouldReadNeverComesIntoTheLog() {
         byte[] ofAnotherCluster = InternalEntryCodec.encode(new Configuration(SENDER, List.of()));
@@ -204,7 +204,7 @@ public class PeerCodecTest {
         }
     }
 
-    /** Whoever quotes them in an answer must still be able to write it. */
+    /** A response that quotes them must still be encodable. */
     @Test
     void aNameWithoutEndIsRefusedAndATextForPeopleIsCut() {
         String endless = "x".repeat(65_000);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The Raft port of a process that gets no more threads for a while. */
+/** Peer connections under stress: thread exhaustion, a blocked reader, and many non-members. */
 @Timeout(180)
 class PeerConnectionsTest {
     private static final long MEMBER = 77;
@@ -125,15 +125,17 @@ class PeerConnectionsTest {
 
             peers.closeSilent(System.nanoTime() + TimeUnit.SECONDS.toNanos(61));
 
-            assertThat(silent.getInputStream().readAllBytes()).as("only pulses").containsOnly(CommandCodec.LEVEL);
+            assertThat(silent.getInputStream().readAllBytes())
+                    .as("only keepalives")
+                    .containsOnly(CommandCodec.LEVEL);
         } finally {
             peers.close();
         }
     }
 
     /**
-     * Without them, the sender would take the connection for dead after three seconds, and lose what is in it. A reader waits
-     * when it stands in for the raft thread, and also when that has too much to do.
+     * Without keepalives, the sender would consider the connection dead after three seconds, and lose the data in it. A
+     * reader blocks when it runs a batch inline, and when the Raft thread applies backpressure.
      */
     @Test
     void pulsesGoOnWhileTheReaderWaitsForTheDisk() throws IOException {
@@ -198,7 +200,7 @@ class PeerConnectionsTest {
         }
     }
 
-    /** Heartbeats are sent many times a second, and a port is asked for connections all the time. */
+    /** Heartbeats are sent many times a second, and connections arrive all the time. */
     @Test
     void aLackOfThreadsFillsNoLog() throws IOException {
         threadsLacking = Integer.MAX_VALUE;
@@ -218,7 +220,7 @@ class PeerConnectionsTest {
         }
     }
 
-    /** Else the first message after a quiet minute would wait for a dial. */
+    /** Otherwise the first message after an idle minute would wait for a reconnect. */
     @Test
     void aSignOfLifeKeepsTheConnectionForDataOpen() throws IOException {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
@@ -240,7 +242,7 @@ class PeerConnectionsTest {
         }
     }
 
-    /** They may ask for answers to as many addresses as they can think of. */
+    /** Non-members can request responses to any number of addresses. */
     @Test
     void answersToStrangersLeaveRoomForMembers() throws IOException {
         for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
@@ -255,7 +257,7 @@ class PeerConnectionsTest {
         }
     }
 
-    /** Whoever says hello is answered at the address that he gives. */
+    /** A Hello is responded to at whatever address it gives. */
     @Test
     void addressesThatAreMadeUpKeepNobodyFromAnAnswer() throws IOException {
         for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
@@ -279,7 +281,7 @@ class PeerConnectionsTest {
         return bytes.put(payload).array();
     }
 
-    /** They greet, speak, and come again as often as they like. */
+    /** Non-members can greet, send and reconnect as often as they like. */
     @Test
     void strangersThatTalkPushNoMemberOut() throws IOException {
         List<Socket> strangers = new ArrayList<>();

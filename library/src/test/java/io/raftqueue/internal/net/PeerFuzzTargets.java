@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
-/** What comes over a connection between members: frames, and the messages in them. */
+/** Fuzz targets for peer connections: frames, and the messages in them. */
 public final class PeerFuzzTargets {
     private PeerFuzzTargets() {}
 
@@ -36,7 +36,7 @@ public final class PeerFuzzTargets {
         return frame.put(payload).array();
     }
 
-    /** A true checksum is given to every second input, or nothing would ever get past it. */
+    /** Half of the inputs get a valid checksum, or none would ever pass that check. */
     private static byte[] readFrame(byte[] bytes) {
         if (bytes.length > Frames.HEADER && (bytes[bytes.length - 1] & 1) == 0) {
             CRC32C crc = new CRC32C();
@@ -46,7 +46,7 @@ public final class PeerFuzzTargets {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
             byte[] payload = FramesTest.read(in);
             if (in.read() >= 0) {
-                throw new IOException("more behind the frame");
+                throw new IOException("trailing bytes after the frame");
             }
             return frame(payload);
         } catch (IOException e) {

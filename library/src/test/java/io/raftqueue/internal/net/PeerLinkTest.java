@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The way out to a member that lives, freezes, dies or moves. */
+/** The outbound link to a member that is healthy, freezes, dies or moves. */
 @Timeout(180)
 class PeerLinkTest {
     private final List<InetSocketAddress> dialled = new CopyOnWriteArrayList<>();
@@ -95,7 +95,7 @@ class PeerLinkTest {
         return member.accept();
     }
 
-    /** The system takes connections for a process that is suspended. */
+    /** The OS accepts connections for a suspended process. */
     @Test
     @Tag("slow")
     void aFrozenMemberIsNotSaidToEndConnections() throws IOException {
@@ -141,7 +141,7 @@ class PeerLinkTest {
         assertThat(dialled.get(0)).isEqualTo(dialled.get(1)).isNotSameAs(dialled.get(1));
     }
 
-    /** As after a long partition: TCP has the bytes and would try again in a minute. */
+    /** As after a long partition: TCP holds the bytes, and would retransmit only in a minute. */
     @Test
     void aConnectionThatIsNotReadAnyMoreIsDialledAnew() throws Exception {
         CountDownLatch again = new CountDownLatch(1);
@@ -163,7 +163,7 @@ class PeerLinkTest {
         }
     }
 
-    /** What was read and answered a moment ago is no excuse: the write that waits now is answered no more. */
+    /** Keepalives for earlier data must not mask that the pending write gets none. */
     @Test
     void aConnectionThatIsNotReadAnyMoreUnderLoadIsDialledAnew() throws Exception {
         CountDownLatch again = new CountDownLatch(1);
@@ -192,7 +192,7 @@ class PeerLinkTest {
         }
     }
 
-    /** A thread that watches the connection is needed, and there may be none to be had for a while. */
+    /** Starting a thread may fail temporarily. */
     @Test
     void whatLacksThreadsOnceIsTriedAgain() throws Exception {
         AtomicInteger dials = new AtomicInteger();
@@ -225,10 +225,10 @@ class PeerLinkTest {
         }
     }
 
-    /** The first release says back a zero. */
+    /** The first release sends a zero. */
     @Test
     void whoeverAnswersTellsWhichCommandsItReads() throws IOException {
-        assertThat(link.formatLevel()).as("before anybody answered").isZero();
+        assertThat(link.formatLevel()).as("before the first keepalive").isZero();
         for (int[] saidAndMeant :
                 new int[][] {{CommandCodec.LEVEL, CommandCodec.LEVEL}, {0, CommandCodec.FIRST_LEVEL}}) {
             link.send("who are you".getBytes());

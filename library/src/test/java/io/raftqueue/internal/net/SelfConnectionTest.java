@@ -10,12 +10,12 @@ import java.nio.channels.SocketChannel;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whoever dials a port of this machine where nobody listens is given that very port for the outgoing connection now and
- * then, and TCP connects it with itself (RFC 9293, 3.5, simultaneous open). It must not be kept: the node that is being
- * started there could not listen.
+ * A connect to a local port without a listener occasionally gets that same port as its source, and TCP connects the
+ * socket to itself (RFC 9293, 3.5, simultaneous open). Such a connection must be closed, or a node that is starting
+ * there could not listen.
  */
 class SelfConnectionTest {
-    /** Linux gives outgoing connections the even ones of 32768 to 60999, one after the other: each comes up once. */
+    /** Linux assigns the even ports from 32768 to 60999 to outbound connections in sequence, so each comes up once. */
     private static final int DIALS = 15_000;
 
     @Test
@@ -26,7 +26,7 @@ class SelfConnectionTest {
             try (SocketChannel itself = PeerConnections.connect(nobody, 1_000)) {
                 connected++;
             } catch (IOException refused) {
-                // As it must be.
+                // expected
             }
         }
         assertThat(connected).isZero();

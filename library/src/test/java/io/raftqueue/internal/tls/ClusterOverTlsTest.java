@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clusters whose members know each other by their certificates. */
+/** Clusters whose members authenticate each other by certificate. */
 @Timeout(180)
 class ClusterOverTlsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -136,7 +136,9 @@ class ClusterOverTlsTest {
                         .contains("it ends each connection without an answer: it may want a certificate"));
     }
 
-    /** All files trust both authorities, then all certificates are new, then nobody trusts the old authority. */
+    /**
+     * First all files trust both authorities, then all certificates are replaced, then the old authority is removed.
+     */
     @Test
     @Tag("campaign")
     void anotherAuthorityTakesOverWithoutARestart() throws Exception {
@@ -203,7 +205,7 @@ class ClusterOverTlsTest {
         }
     }
 
-    /** Many applications make a new context at each call. */
+    /** Many applications create a new context on each call. */
     @Test
     @Tag("slow")
     void anApplicationGivesItsOwnContext() throws Exception {
@@ -221,7 +223,7 @@ class ClusterOverTlsTest {
         }
     }
 
-    /** As when a class is missing after a new deployment, or memory for a moment. */
+    /** As when a class is missing after a redeployment, or memory is briefly exhausted. */
     @Test
     @Tag("campaign")
     void anApplicationIsAskedAgainThoughItsContextFailedOnce() {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** As which members the names in a certificate let somebody speak. */
+/** Which member identities the names in a certificate grant. */
 class MemberTrustTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
 

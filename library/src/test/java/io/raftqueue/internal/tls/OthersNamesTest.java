@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with a good certificate, which is no member, says that it is another one, or asks for what only members may. */
+/** A non-member with a valid certificate impersonates another node, or makes requests reserved for members. */
 @Timeout(120)
 class OthersNamesTest {
     private static final int PATIENCE_MILLIS = 10_000;
@@ -88,7 +88,7 @@ class OthersNamesTest {
         return socket;
     }
 
-    /** What the node sends back to the address of the stranger. */
+    /** Returns the node's response, which it sends to the non-member's address. */
     private Envelope answer() throws IOException {
         try (Socket back = own.accept()) {
             TlsConnection connection = tls.accept(back, back.getInputStream(), PATIENCE_MILLIS);

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files of keys and certificates as tools and people write them. */
+/** Key and certificate files as written by tools and by hand. */
 class PemFilesTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
 
@@ -65,7 +65,7 @@ class PemFilesTest {
         assertThat(read(directory).trust().getAcceptedIssuers()).containsExactly(SHOP.certificate);
     }
 
-    /** As companies do it: the root signs authorities, and these sign nodes. */
+    /** A typical corporate PKI: the root signs intermediate authorities, which sign the nodes. */
     @Test
     void anAuthorityBetweenIsShownToOthersWhoTrustOnlyTheRoot() throws Exception {
         TestAuthority queues = SHOP.below("queues");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster under load gets certificates, and gives them up again, while its nodes are restarted one by one. */
+/** A cluster under load migrates to TLS and back by rolling restarts. */
 @Timeout(300)
 class PlainToTlsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);

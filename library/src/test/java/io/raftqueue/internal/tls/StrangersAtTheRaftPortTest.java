@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who is let in at the Raft port of a node with certificates, and what its log says of the others. */
+/** Which peers the Raft port of a node with certificates accepts, and what it logs about the others. */
 @Timeout(120)
 @Tag("slow")
 class StrangersAtTheRaftPortTest {
@@ -80,7 +80,7 @@ class StrangersAtTheRaftPortTest {
         return socket;
     }
 
-    /** Whether a greeting is answered, as that of a member is. */
+    /** Whether the node responds to a greeting, as it does for a member. */
     private static boolean isLetIn(Socket socket) {
         try (socket) {
             socket.getOutputStream().write(Frames.greeting(7));
@@ -189,7 +189,7 @@ class StrangersAtTheRaftPortTest {
         refusal("its certificate expired at ");
     }
 
-    /** A connection ends when its certificate does. */
+    /** A connection is closed when its certificate expires. */
     @Test
     void aCertificateThatExpiresEndsItsConnection() throws Exception {
         Instant end = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(4);
@@ -214,7 +214,7 @@ class StrangersAtTheRaftPortTest {
         assertThat(isLetIn(dial(context(SHOP.member("node03"))))).isTrue();
     }
 
-    /** The old one may be dead, and this side may not know it yet. */
+    /** The old connection may be dead without this side knowing. */
     @Test
     void aMemberHasOneConnectionOfEachKind() throws Exception {
         SSLContext member = context(SHOP.member("node02"));
@@ -248,7 +248,7 @@ class StrangersAtTheRaftPortTest {
         }
     }
 
-    /** They have no certificate, and all the time in the world. */
+    /** They have no certificate, and never finish their handshakes. */
     @Test
     void strangersWhoBeginHandshakesKeepNoMemberOut() throws Exception {
         byte[] beginning = {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3};
@@ -264,7 +264,7 @@ class StrangersAtTheRaftPortTest {
                         open.remove().close();
                     }
                 } catch (IOException closed) {
-                    // as it should be
+                    // expected
                 }
             }
         });

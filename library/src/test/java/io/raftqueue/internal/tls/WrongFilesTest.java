@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member says of files that are well written, and still not right for it. */
+/** The errors for certificate files that are well-formed, but unusable for this member. */
 @Timeout(120)
 class WrongFilesTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
@@ -27,7 +27,7 @@ class WrongFilesTest {
     @TempDir
     Path directory;
 
-    /** As when somebody forgets the CA, or a tool writes none. */
+    /** As when an operator forgets the CA, or a tool writes none. */
     @Test
     void withoutAnAuthorityNobodyCouldBeTrusted() throws IOException {
         TestAuthority.Issued own = SHOP.member("node01");
@@ -44,7 +44,7 @@ class WrongFilesTest {
         }
     }
 
-    /** Its reason has the time of each look. */
+    /** The error must not contain the time of the check, or it would never be logged. */
     @Test
     @Tag("slow")
     void aNewCertificateOfTheFutureIsRefusedAloud() {
