@@ -225,7 +225,7 @@ public final class ClusterIdentity {
         turnedAway |= answer.text().contains(MembershipChanges.REMOVED);
         switch (answer.outcome()) {
             case CONFLICT, UNREACHABLE, UNKNOWN_MEMBER ->
-                stayOutside("the cluster does not let this node in: " + answer.text(), now);
+                stayOutside("the cluster rejected this node: " + answer.text(), now);
             case DONE, CATCHING_UP -> stayOutside(null, now);
             case TRY_AGAIN -> {}
         }

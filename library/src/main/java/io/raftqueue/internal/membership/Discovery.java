@@ -220,8 +220,8 @@ final class Discovery {
         if (answer.leaderId().isEmpty() && now - since >= PATIENCE_NANOS) {
             cluster.stayOutside(
                     "cluster " + ClusterIdentity.brief(answer.clusterId())
-                            + ", to which this node belongs, has no leader: start its members, each with its own"
-                            + " directory; to begin another cluster, stop them all",
+                            + ", to which this node belongs, has no leader: start its members, each with "
+                            + "its own directory; to start a new cluster, stop them all",
                     now);
         }
     }
@@ -254,14 +254,14 @@ final class Discovery {
         if (!its.equals(cluster.id())) {
             return " is in cluster " + ClusterIdentity.brief(its) + ", not in " + ClusterIdentity.brief(cluster.id())
                     + ", whose data this node has: " + remedy
-                    + "; only if the other cluster took its place, start this node with an empty one";
+                    + "; only if the other cluster replaced it, start this node with an empty one";
         }
         // This node may be the one that is behind: then the other one soon becomes leader.
         boolean lasts = now - ledAt >= PATIENCE_NANOS;
         return same || !lasts || consensus.member(who) != null || !missing.id().equals(answer.id())
                 ? null
-                : " has no vote, because this is not the directory that it had as a member: start the others, or put"
-                        + " back a newer backup of " + missing.id() + ", or one of another member";
+                : " has no vote, because this is not the directory that it had as a member: start the "
+                        + "others, or restore a newer backup of " + missing.id() + ", or one of another member";
     }
 
     /** Describes the nodes that this one is waiting for to get into a cluster; null if none is known. */
@@ -269,7 +269,7 @@ final class Discovery {
     String awaited() {
         if (through != null && cluster.id() == null) {
             return "a member at " + through + trouble(through)
-                    + " that lets this node in; if there is none any more, join through another one";
+                    + " to add this node; if it no longer exists, join through another one";
         }
         if (joining || !(self.begin() instanceof Begin.Members) || consensus.configuration() != null) {
             return null;
@@ -280,11 +280,11 @@ final class Discovery {
             return named(missing);
         }
         if (isFounder()) {
-            return "a call of an older cluster, for a second";
+            return "contact from an older cluster, for a second";
         }
         Map<String, String> founder = new TreeMap<>(others);
         founder.values().removeIf(name -> !name.equals(Collections.min(others.values())));
-        return named(founder) + " to begin it, which needs an answer of each node";
+        return named(founder) + " to bootstrap it, which needs a response from each node";
     }
 
     /** Describes why the address is unreachable: an unknown host, a refused connection, or no response. */

@@ -287,7 +287,7 @@ public final class Membership {
     private void asked(UUID from, String id, String replyTo, Admin request, long now) {
         boolean joinsItself = request.kind() == Admin.Kind.JOIN && request.id().equals(id);
         if (peers.areVerified() && consensus.member(from) == null && !joinsItself) {
-            String refusal = id + " is no member, and so can only join itself: ask a member for the rest";
+            String refusal = id + " is not a member, and so can only join itself: send other requests through a member";
             peers.send(replyTo, from, new AdminAnswer(request.requestId(), AdminAnswer.Outcome.CONFLICT, refusal));
             return;
         }
@@ -464,6 +464,6 @@ public final class Membership {
                         .map(m -> m.id() + " (" + (m.httpAddress().isEmpty() ? m.raftAddress() : m.httpAddress()) + ")")
                         .collect(Collectors.joining(" or "));
         return new NoLeaderException(
-                "not applied: " + node + " was removed from its cluster; ask " + successors + ", or join it again");
+                "not applied: " + node + " was removed from its cluster; try " + successors + ", or join it again");
     }
 }

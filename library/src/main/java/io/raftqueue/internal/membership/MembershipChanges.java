@@ -133,7 +133,7 @@ final class MembershipChanges {
     }
 
     private static Verdict removedMeanwhile(String id) {
-        return conflict(id + " does not join: " + REMOVED + "; join it again if it shall be a member");
+        return conflict(id + " does not join: " + REMOVED + "; join it again if it should be a member");
     }
 
     void heard(UUID incarnation, HelloAnswer answer, long now) {
@@ -207,8 +207,8 @@ final class MembershipChanges {
             return conflict("the node at " + asked.raftAddress() + " is " + heard.id() + ", not " + asked.id());
         }
         if (!heard.raftAddress().equals(asked.raftAddress())) {
-            return conflict(asked.id() + " answers at " + asked.raftAddress() + ", but is reached at "
-                    + heard.raftAddress() + " as it says itself: join it by that address");
+            return conflict(asked.id() + " responds at " + asked.raftAddress() + ", but advertises "
+                    + heard.raftAddress() + " as its address: join it by that address");
         }
         removedAt.values().removeIf(at -> now - at >= ASKS_AGAIN_NANOS);
         if (removedAt.containsKey(incarnation)) {
@@ -230,7 +230,7 @@ final class MembershipChanges {
         if (!wanted.equals(known)) {
             Configuration next = withoutName(wanted).with(wanted);
             return next.members().size() > MAX_MEMBERS
-                    ? conflict("the cluster has " + MAX_MEMBERS + " members, the most there may be")
+                    ? conflict("the cluster has " + MAX_MEMBERS + " members, which is the maximum")
                     : change(task, next, false, now);
         }
         return wanted.voter() && consensus.configurationCommitted() ? new Verdict(Outcome.DONE, "") : null;
@@ -245,7 +245,7 @@ final class MembershipChanges {
             if (member) {
                 return new Verdict(Outcome.DONE, "");
             }
-            String silence = "nothing answers as a RaftQueue node at " + task.request.raftAddress();
+            String silence = "no RaftQueue node responds at " + task.request.raftAddress();
             for (Member m : current().members()) {
                 if (m.id().equals(task.request.id()) && !m.raftAddress().equals(task.request.raftAddress())) {
                     return conflict(silence + ", and " + m.id() + " is a member at " + m.raftAddress()
@@ -279,7 +279,7 @@ final class MembershipChanges {
                         + (reach.reaches(m, now)
                                 ? ", and runs there: give the node at " + wanted.raftAddress()
                                         + " another id and an empty directory"
-                                : ", and is not reached there: if it moved to " + wanted.raftAddress()
+                                : ", and is unreachable there: if it moved to " + wanted.raftAddress()
                                         + ", start it with its own directory; if that is lost, remove " + wanted.id()
                                         + " first; if this is another node, give it another id"));
             }

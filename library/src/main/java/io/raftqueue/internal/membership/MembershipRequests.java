@@ -109,7 +109,7 @@ public final class MembershipRequests {
             // The leader responds at the deadline. If it does not, this node fails the request a little later.
             if (now - p.deadline >= (p.sent ? RESEND_NANOS : 0)) {
                 pending.remove(p.request.requestId());
-                String what = describe(p.request) + " got no answer from a leader within "
+                String what = describe(p.request) + " got no response from a leader within "
                         + TimeText.about(TimeUnit.NANOSECONDS.toMillis(now - p.since)) + "; repeating it is safe ("
                         + state.get()
                         + ")";
@@ -185,8 +185,8 @@ public final class MembershipRequests {
                 .forEach(p -> p.caller.completeExceptionally(
                         p.sent
                                 ? new OutcomeUnknownException(describe(p.request)
-                                        + " was sent to the leader, and this node ends before the answer; repeating it"
-                                        + " on another node is safe")
+                                        + " was sent to the leader, but this node stopped before the "
+                                        + "response; repeating it on another node is safe")
                                 : notApplied.get()));
         pending.clear();
     }

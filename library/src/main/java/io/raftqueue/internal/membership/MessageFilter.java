@@ -126,8 +126,9 @@ final class MessageFilter {
         if (answer.clusterId() != null && !answer.clusterId().equals(claimedBy)) {
             claimedBy = answer.clusterId();
             LOG.warn(
-                    "{} at {} takes this node for a member of its cluster {}, but it belongs to cluster {}, and both"
-                            + " have data: see \"A second cluster\" in server-launcher/docs/troubleshooting.md",
+                    "{} at {} considers this node a member of its cluster {}, but it belongs to cluster "
+                            + "{}, and both have data: see \"A second cluster\" in "
+                            + "server-launcher/docs/troubleshooting.md",
                     e.senderId(),
                     e.senderAddress(),
                     theirs,
@@ -147,7 +148,7 @@ final class MessageFilter {
         if (!recovered || members == null || members.member(e.sender()) == null) {
             return null;
         }
-        return e.senderId() + " at " + e.senderAddress() + " was recovered, and went on without " + self.name()
+        return e.senderId() + " at " + e.senderAddress() + " was recovered, and continued without " + self.name()
                 + " as cluster " + ClusterIdentity.brief(next) + ": move " + self.directory()
                 + " away, and start this node with an empty one; messages that only the old one has can be exported";
     }
@@ -168,7 +169,7 @@ final class MessageFilter {
             return null;
         }
         return self.name() + " was recovered, but " + e.senderId() + " at " + e.senderAddress() + " serves in cluster "
-                + ClusterIdentity.brief(theirs) + ", and only one can go on: move " + self.directory()
+                + ClusterIdentity.brief(theirs) + ", and only one can continue: move " + self.directory()
                 + " away, and start this node with an empty one, or stop the other one first; messages that only one has can be"
                 + " exported";
     }
@@ -177,8 +178,9 @@ final class MessageFilter {
         if (!itsCluster.equals(warnedOf)) {
             warnedOf = itsCluster;
             ofOtherClusters.add(
-                    e.senderId() + " at " + e.senderAddress() + " is of cluster " + ClusterIdentity.brief(itsCluster)
-                            + ", this node of " + ClusterIdentity.brief(own) + ": its messages are ignored",
+                    e.senderId() + " at " + e.senderAddress() + " belongs to cluster "
+                            + ClusterIdentity.brief(itsCluster) + ", this node to " + ClusterIdentity.brief(own)
+                            + ": its messages are ignored",
                     now);
         }
     }

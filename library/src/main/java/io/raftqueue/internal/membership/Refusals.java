@@ -39,7 +39,7 @@ public final class Refusals {
                     e,
                     AdminAnswer.Outcome.UNKNOWN_MEMBER,
                     e.senderId() + " was removed from cluster " + ClusterIdentity.brief(configuration.clusterId())
-                            + ", or its place was taken: join it again, through another node, if it shall be a member");
+                            + ", or was replaced: join it again, through another node, if it should be a " + "member");
         }
     }
 
@@ -54,7 +54,7 @@ public final class Refusals {
                 refusal(
                         AdminAnswer.Outcome.CONFLICT,
                         "the directory of " + member.id()
-                                + " was put back to an older copy: it acknowledged entries up to " + acknowledged
+                                + " was restored from an older copy: it acknowledged entries up to " + acknowledged
                                 + " and lacks them; stop it, and start it with an empty directory"));
     }
 

@@ -35,7 +35,7 @@ public final class StoredConfiguration {
         Member self = configuration == null ? null : configuration.member(identity.incarnation());
         if (self == null) {
             throw new IllegalStateException("the directory of " + identity.name()
-                    + " does not say its Raft address, for it was never a member: give it");
+                    + " does not record its Raft address, because it was never a member: specify it");
         }
         return self.raftAddress();
     }

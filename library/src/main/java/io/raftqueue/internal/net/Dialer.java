@@ -105,7 +105,7 @@ final class Dialer {
             open.socket().setSoTimeout(millis);
             int pulse = secure.input().read();
             if (pulse < 0) {
-                throw new EOFException("it ended the connection after the handshake: see its log");
+                throw new EOFException("it closed the connection after the handshake: see its log");
             }
             return new Line(open, secure, KeepAlive.level((byte) pulse));
         } catch (IOException | RuntimeException e) {

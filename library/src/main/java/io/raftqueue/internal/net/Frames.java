@@ -72,7 +72,7 @@ public final class Frames {
             in.readFully(payload, SMALL_PAYLOAD, length - SMALL_PAYLOAD);
         }
         if (crc(payload) != crc) {
-            throw new IOException("frame checksum differs");
+            throw new IOException("frame checksum mismatch");
         }
         return payload;
     }

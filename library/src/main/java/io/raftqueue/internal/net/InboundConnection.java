@@ -53,7 +53,7 @@ final class InboundConnection {
         PushbackInputStream in = new PushbackInputStream(socket.getInputStream());
         int first = in.read();
         if (first < 0) {
-            throw new EOFException("it ended at once");
+            throw new EOFException("it closed the connection immediately");
         }
         in.unread(first);
         if (first == TLS_HANDSHAKE) {
@@ -62,8 +62,9 @@ final class InboundConnection {
             return new KeepAlive(secure.input(), secure.output());
         }
         if (!certificates.prefers()) {
-            throw new SSLHandshakeException("it comes without TLS: start that node with a certificate; while a cluster"
-                    + " changes to TLS, its nodes may accept both (prefer)");
+            throw new SSLHandshakeException(
+                    "it connected without TLS: start that node with a certificate; while a cluster migrates to "
+                            + "TLS, its nodes may accept both (prefer)");
         }
         return new KeepAlive(in, socket.getOutputStream());
     }

@@ -35,7 +35,7 @@ public final class LimitedWarnings {
             return;
         }
         logged++;
-        log.accept(leftOut == 0 ? text : text + " (" + leftOut + " such warnings were left out before this one)");
+        log.accept(leftOut == 0 ? text : text + " (" + leftOut + " such warnings were suppressed before this one)");
         leftOut = 0;
     }
 }

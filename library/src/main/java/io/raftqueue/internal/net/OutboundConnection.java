@@ -148,7 +148,7 @@ final class OutboundConnection implements AutoCloseable {
         try {
             for (int count = line.read(came); count != 0; count = line.read(came)) {
                 if (count < 0) {
-                    return "the other side ended the connection";
+                    return "the peer closed the connection";
                 }
                 formatLevel = KeepAlive.level(came[count - 1]);
                 heard = true;
@@ -162,7 +162,7 @@ final class OutboundConnection implements AutoCloseable {
                 pulses.came(System.nanoTime());
             }
             silent = pulses.areOverdue(System.nanoTime());
-            return silent ? "the other side reads nothing any more" : null;
+            return silent ? "the peer has stopped reading" : null;
         } finally {
             lock.unlock();
         }

@@ -136,7 +136,7 @@ public final class PeerCodec {
         byte[] bytes = in.getBytes(in.getLength());
         Configuration configuration = InternalEntryCodec.decode(bytes);
         if (configuration == null) {
-            throw new IllegalArgumentException("a founding message without members");
+            throw new IllegalArgumentException("an initial configuration without members");
         }
         check(configuration, null);
         return bytes;

@@ -181,7 +181,7 @@ public final class PeerConnections implements AutoCloseable {
                 // TCP self-connect: the OS chose the target port as the local port. Close it immediately, so that a
                 // member can listen there.
                 channel.socket().setSoLinger(true, 0);
-                throw new ConnectException("nobody listens at " + to);
+                throw new ConnectException("nothing is listening at " + to);
             }
             return channel;
         } catch (IOException | RuntimeException e) {

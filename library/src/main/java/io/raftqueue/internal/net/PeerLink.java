@@ -167,9 +167,10 @@ public final class PeerLink {
 
     private String whyUnheard(OutboundConnection ended) {
         return ended.isSilent()
-                ? "it takes connections, but answers none: its process may be suspended, or have no processor time"
-                : "it ends each connection without an answer: " + (tls == null ? "it may want a certificate, " : "")
-                        + "its log says why";
+                ? "it accepts connections, but does not respond: its process may be suspended, or have no "
+                        + "processor time"
+                : "it closes each connection without a response: "
+                        + (tls == null ? "it may require a certificate, " : "") + "its log says why";
     }
 
     private void pauseAfter(Throwable failure, boolean connected) throws InterruptedException {

@@ -261,7 +261,7 @@ public sealed interface PeerMessage {
                         return outcome;
                     }
                 }
-                throw in.malformed("membership answer of unknown outcome " + number);
+                throw in.malformed("membership response of unknown outcome " + number);
             }
         }
 

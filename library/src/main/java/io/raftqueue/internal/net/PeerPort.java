@@ -129,7 +129,7 @@ public final class PeerPort {
     void closeSilent(long now) throws IOException {
         for (InboundConnection connection : inbound) {
             if (connection.silentNanos(now) >= SILENCE_NANOS) {
-                LOG.debug("connection from {} is silent", connection.socket.getRemoteSocketAddress());
+                LOG.debug("connection from {} is idle", connection.socket.getRemoteSocketAddress());
                 connection.socket.close();
             }
         }
@@ -190,12 +190,12 @@ public final class PeerPort {
             }
         } catch (SocketTimeoutException e) {
             LOG.debug(
-                    "connection from {} is silent{}",
+                    "connection from {} timed out{}",
                     socket.getRemoteSocketAddress(),
                     connection.greeted ? "" : " and sent no greeting");
         } catch (SSLException e) {
             turnedAway.add(
-                    "no connection from " + socket.getRemoteSocketAddress() + ": "
+                    "rejected a connection from " + socket.getRemoteSocketAddress() + ": "
                             + (tls == null ? e.getMessage() : tls.reason(e)),
                     System.nanoTime());
         } catch (IOException e) {

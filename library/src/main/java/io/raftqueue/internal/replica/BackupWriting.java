@@ -39,10 +39,10 @@ final class BackupWriting {
                 to.write(piece);
             }
             if (!backup.isWhole()) {
-                throw new OverloadedException("the backup is not whole: node "
+                throw new OverloadedException("the backup is incomplete: node "
                         + core.world.self().name()
-                        + " could not keep its messages, because its disk is nearly full, or it"
-                        + " had to catch up with the others; retry, or ask another node");
+                        + " could not retain its messages, because its disk is nearly full or it had to "
+                        + "catch up with the others; retry, or try another node");
             }
             to.flush();
         } catch (LogException closed) {

@@ -151,7 +151,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     static SnapshotPoint pointOf(StoredSnapshot snapshot) {
         Configuration configuration = InternalEntryCodec.decode(snapshot.configuration());
         if (configuration == null) {
-            throw new IllegalStateException("the snapshot at index " + snapshot.index() + " names no members");
+            throw new IllegalStateException("the snapshot at index " + snapshot.index() + " has no members");
         }
         return new SnapshotPoint(snapshot.index(), snapshot.term(), snapshot.clusterTime(), configuration);
     }

@@ -77,7 +77,7 @@ final class RestoredMark {
         if (marked) {
             marked = false;
             LOG.info(
-                    "{} began from a backup: ids of new messages go on far above those that were lost",
+                    "{} was restored from a backup: ids of new messages continue far above those that " + "were lost",
                     core.world.self().name());
             core.world.background().execute(core.log::forgetRestored);
         }

@@ -39,7 +39,7 @@ public final class Der {
             in.get(contents);
             return contents;
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("its bytes are cut off", e);
+            throw new IllegalArgumentException("its bytes are truncated", e);
         }
     }
 

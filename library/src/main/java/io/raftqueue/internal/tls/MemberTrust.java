@@ -59,7 +59,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
             } else if (now.isBefore(from)) {
                 // The current time is omitted, so that one cause has one text and is logged once.
                 throw new CertificateException("its certificate is valid only from " + from
-                        + " on, and the clock here is not there yet: compare the clocks of both machines");
+                        + " on, which is in the future here: compare the clocks of both machines");
             }
         }
         verifyAuthority(chain, ofClient);

@@ -171,7 +171,8 @@ public final class NodeTls implements AutoCloseable {
         try {
             return agree(own, engine, socket, socket.getInputStream(), protocol, millis);
         } catch (EOFException | SocketException e) {
-            throw new IOException("it ends the handshake at once: start that node with its certificate, too", e);
+            throw new IOException(
+                    "it closed the connection during the handshake: start that node with its certificate, too", e);
         }
     }
 
@@ -216,8 +217,8 @@ public final class NodeTls implements AutoCloseable {
         }
         if (connection.isOf(lockedOut)) {
             throw new SSLHandshakeException("the certificate for " + connection.owner()
-                    + " is locked out: give that node a new id and a certificate for it, or take back the line that"
-                    + " refuses it");
+                    + " is locked out: give that node a new id and a certificate for it, or remove the line"
+                    + " that refuses it");
         }
     }
 
@@ -235,7 +236,7 @@ public final class NodeTls implements AutoCloseable {
                     letIn(connection, now);
                 }
             } catch (IOException e) {
-                LOG.info("the connection with {} ends: {}", connection.owner(), e.getMessage());
+                LOG.info("closing the connection with {}: {}", connection.owner(), e.getMessage());
                 connection.close();
             }
         }
@@ -245,14 +246,14 @@ public final class NodeTls implements AutoCloseable {
     public String reason(IOException e) {
         String text = e.getMessage() == null ? e.toString() : e.getMessage();
         if (text.contains("Empty client certificate chain")) {
-            return "it shows no certificate: start that node with its own";
+            return "it presents no certificate: start that node with its own";
         } else if (text.contains("protocol") && text.contains("TLSv1.2")) {
-            return "it speaks an older TLS (" + text + "): members speak TLS 1.3";
+            return "it uses an older TLS (" + text + "): members use TLS 1.3";
         } else if (!text.contains("fatal alert")) {
             return text;
         }
         X509Certificate own = now.own();
-        return "it refuses the certificate of this node, which is signed by "
+        return "it rejects the certificate of this node, which is signed by "
                 + own.getIssuerX500Principal().getName() + ", for " + MemberTrust.text(MemberName.of(own))
                 + " and valid until " + own.getNotAfter().toInstant() + " (" + text
                 + "): see its log, and use certificates of one authority and cluster on all members";
@@ -263,7 +264,7 @@ public final class NodeTls implements AutoCloseable {
         if (days <= WARNING_DAYS && days != warnedAt) {
             warnedAt = days;
             LOG.warn(
-                    "the certificate of {} {} at {}: put a new one in its place, which is read without a restart",
+                    "the certificate of {} {} at {}: replace it; the new one is loaded without a restart",
                     tls,
                     days < 0 ? "expired" : "expires in " + days + " days,",
                     now.expiresAt());
@@ -278,7 +279,7 @@ public final class NodeTls implements AutoCloseable {
             if (next != null) {
                 now = next;
                 endRefused(true);
-                LOG.info("{}: read again, the certificate is valid for {} days", tls, daysLeft());
+                LOG.info("{}: reloaded, the certificate is valid for {} days", tls, daysLeft());
             }
             refused = null;
             refusals = 0;
@@ -288,7 +289,7 @@ public final class NodeTls implements AutoCloseable {
             refusals = Objects.equals(refused, why) ? refusals + 1 : 1;
             refused = why;
             if (refusals == 2) {
-                LOG.error("the new certificates are refused, and the old ones stay: {}", refused);
+                LOG.error("the new certificates are rejected, and the old ones stay in use: {}", refused);
             }
         }
     }

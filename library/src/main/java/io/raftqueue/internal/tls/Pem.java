@@ -48,14 +48,14 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
             String type = block.group(1);
             if (!END.matcher(block.group()).find()) {
                 throw new IllegalStateException(
-                        file + " is cut off: it has a BEGIN " + type + " without its END; copy the file again");
+                        file + " is truncated: it has a BEGIN " + type + " without its END; copy the file again");
             }
             read(file, block, keys, certificates);
         }
         if (keys.isEmpty() && certificates.isEmpty() && !text.isBlank()) {
-            throw new IllegalStateException(file
-                    + " is no PEM file, which has lines like -----BEGIN CERTIFICATE-----: if it is PKCS#12 (.p12, .pfx),"
-                    + " convert it: openssl pkcs12 -nodes -in " + file + " -out node.pem");
+            throw new IllegalStateException(
+                    file + " is not a PEM file, which has lines like -----BEGIN CERTIFICATE-----: if it is "
+                            + "PKCS#12 (.p12, .pfx), convert it: openssl pkcs12 -nodes -in " + file + " -out node.pem");
         }
         return new Pem(file, keys, certificates);
     }
@@ -108,8 +108,9 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
     }
 
     private static IllegalArgumentException encrypted() {
-        return new IllegalArgumentException("the key is encrypted, and nobody is asked for its password: write it"
-                + " without one, openssl pkey -in old.key -out new.key, and let only this node's user read it");
+        return new IllegalArgumentException(
+                "the key is encrypted, and passwords are not supported: write it without one, openssl pkey -in "
+                        + "old.key -out new.key, and let only this node's user read it");
     }
 
     private static byte[] decoded(String body) {
@@ -143,7 +144,8 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
         fields.next(Der.OCTETS);
         if (!fields.hasNext(0xa0)) {
             throw new IllegalArgumentException(
-                    "the key does not name its curve: write it anew, openssl pkcs8 -topk8 -nocrypt -in old.key -out new.key");
+                    "the key does not name its curve: convert it, openssl pkcs8 -topk8 -nocrypt -in "
+                            + "old.key -out new.key");
         }
         byte[] curve = fields.next(0xa0);
         byte[] both = new byte[EC.length + curve.length];

@@ -139,7 +139,7 @@ public final class TlsConnection implements AutoCloseable {
     private SSLEngineResult unwrap(ByteBuffer to) throws IOException {
         SSLEngineResult result = engine.unwrap(received, to);
         if (result.getStatus() == Status.CLOSED) {
-            throw new EOFException("the other side ended the connection");
+            throw new EOFException("the peer closed the connection");
         }
         return result;
     }
@@ -152,9 +152,9 @@ public final class TlsConnection implements AutoCloseable {
                     ? in.read(received.array(), received.position(), received.remaining())
                     : channel.read(received.slice());
             if (came < 0) {
-                throw new EOFException("the other side ended the connection");
+                throw new EOFException("the peer closed the connection");
             } else if (came == 0 && channel != null) {
-                throw new SocketTimeoutException("nothing has come");
+                throw new SocketTimeoutException("no data available");
             }
             received.position(received.position() + came);
         } finally {
@@ -238,7 +238,7 @@ public final class TlsConnection implements AutoCloseable {
         try {
             do {
                 if (engine.wrap(bytes, sent).getStatus() == Status.CLOSED && bytes.hasRemaining()) {
-                    throw new EOFException("the connection has ended");
+                    throw new EOFException("the connection is closed");
                 }
             } while (bytes.hasRemaining() && sent.remaining() >= record);
         } finally {

@@ -201,7 +201,7 @@ public final class ClientSession {
         if (call.size > MAX_COMMAND_BYTES) {
             call.refuse(new MessageTooLargeException("not applied: the request has " + call.size
                     + " bytes at least, more than the " + MAX_COMMAND_BYTES
-                    + " that one log entry takes: send it in parts"));
+                    + " that fit in one log entry: send it in parts"));
             return;
         }
         call.gate = gate;
@@ -290,7 +290,7 @@ public final class ClientSession {
     }
 
     private OverloadedException tooLate(OpenCall<?> call, long now, String situation) {
-        return new OverloadedException("not applied: it waited for " + call.elapsed(now) + ", and answers take "
+        return new OverloadedException("not applied: it waited for " + call.elapsed(now) + ", and responses take "
                 + TimeText.about(TimeUnit.NANOSECONDS.toMillis(answerTakes))
                 + " now, too long for the time it has left; retry later ("
                 + situation + ")");
@@ -434,7 +434,7 @@ public final class ClientSession {
             heap.applied(batch.heap);
             if (batch.serial < serial || results == null) {
                 // Happens only after installing a snapshot that no longer has the results of this batch.
-                lost(batch.submissions, "its answer was not kept");
+                lost(batch.submissions, "its result was not retained");
             } else {
                 answeredSentAt = batch.sentAt;
                 host.committed(batch.submissions.get(0).since);

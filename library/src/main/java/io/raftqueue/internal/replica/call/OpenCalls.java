@@ -102,7 +102,8 @@ public final class OpenCalls {
             call.caller.completeExceptionally(
                     call.changes && call.get() == Stage.UNDER_WAY
                             ? new OutcomeUnknownException("outcome unknown: " + node
-                                    + " ended before it was confirmed; it may have been applied, or may still be")
+                                    + " stopped before it was confirmed; it may have been applied, or may "
+                                    + "still be")
                             : why);
         }
     }

@@ -121,7 +121,7 @@ public final class Recovery {
         String own = raftAddress != null ? raftAddress : self == null ? null : self.raftAddress();
         if (own == null) {
             throw new IllegalStateException(
-                    "the directory does not say the Raft address of " + identity.name() + ": give it");
+                    "the directory does not record the Raft address of " + identity.name() + ": specify it");
         }
         List<String> addresses = others().stream().map(Member::raftAddress).toList();
         NodeTls certificates = tls == null ? null : NodeTls.ofMember(tls, identity.name());
@@ -130,8 +130,9 @@ public final class Recovery {
             return OldMembers.ask(identity.name(), at, addresses, certificates);
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "cannot ask the other members from " + own + " (" + e.getMessage() + "): do this on the machine of "
-                            + identity.name() + ", or give the Raft address that it has now",
+                    "cannot contact the other members from " + own + " (" + e.getMessage()
+                            + "): do this on the machine of " + identity.name()
+                            + ", or give the Raft address that it has now",
                     e);
         } finally {
             if (certificates != null) {
@@ -175,8 +176,8 @@ public final class Recovery {
             }
         }
         if (!unclear.isEmpty()) {
-            throw new IllegalStateException("somebody listens for " + String.join(", ", unclear)
-                    + ", and does not say who it is: give the certificate of " + identity.name()
+            throw new IllegalStateException("something is listening for " + String.join(", ", unclear)
+                    + ", but does not identify itself: give the certificate of " + identity.name()
                     + " if the cluster uses TLS, or stop what runs there");
         }
         int votes = alive.size() + (members.isVoter(identity.incarnation()) ? 1 : 0);
@@ -190,10 +191,10 @@ public final class Recovery {
 
     private String describe(Found who) {
         if (who.answer() == null) {
-            return "it does not say who it is";
+            return "it does not identify itself";
         }
         return member(who) != null
-                ? "it runs, and may have more than this directory: stop it and compare"
-                : "it runs without its old directory";
+                ? "it is running, and may have more data than this directory: stop it and compare"
+                : "it is running without its old directory";
     }
 }

@@ -30,7 +30,7 @@ final class EngineBatch {
             if (command instanceof DeliveryCommand.PassTime
                     || command instanceof DeliveryCommand.Rewrite
                     || command instanceof ClientCommand) {
-                return new IllegalArgumentException("not applied: only the node itself submits " + command.tag());
+                return new IllegalArgumentException("not applied: only the node itself may submit " + command.tag());
             }
             long all = 0;
             for (int i = 0; i < command.bodies(); i++) {

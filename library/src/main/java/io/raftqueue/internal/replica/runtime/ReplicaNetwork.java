@@ -159,7 +159,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     private void checkSender(Envelope envelope, TlsConnection by) {
         String known = inbox().idOf(envelope.sender());
         if (!by.isOf(envelope.senderId()) || (known != null && !known.equals(envelope.senderId()))) {
-            throw new IllegalArgumentException("it speaks as " + (known == null ? envelope.senderId() : known)
+            throw new IllegalArgumentException("it claims to be " + (known == null ? envelope.senderId() : known)
                     + ", and its certificate is for " + by.owner() + ": give each node its own certificate");
         }
     }

@@ -95,13 +95,13 @@ final class ReplicaStack {
             if (before.contains(BackupRestore.UNFINISHED)) {
                 disk.close();
                 throw new IllegalStateException(
-                        options.directory() + " has only a part of a backup: run \"queue restore\" again");
+                        options.directory() + " holds an incomplete backup: run \"queue restore\" again");
             }
             if (!DataDirectory.holdsData(disk) && options.begin() instanceof Begin.Restart) {
                 disk.close();
-                throw new IllegalStateException(
-                        options.directory() + " holds no data of a node: say how this node begins,"
-                                + " by standalone(), bootstrap(), members(…), join(…) or awaitJoin()");
+                throw new IllegalStateException(options.directory()
+                        + " holds no data of a node: specify how this node starts, with standalone(), "
+                        + "bootstrap(), members(…), join(…) or awaitJoin()");
             }
             this.directory = DataDirectory.open(disk, options.id(), UUID::randomUUID);
             undo.add(directory::close);

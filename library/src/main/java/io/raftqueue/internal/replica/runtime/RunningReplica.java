@@ -503,7 +503,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             var inTime = new CompletableFuture<Boolean>();
             var unused = deadlines.schedule(() -> inTime.complete(false), patience.toNanos(), TimeUnit.NANOSECONDS);
             if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> end(inGoodOrder), inTime)) {
-                LOG.warn("node {} still waits for its disk; its directory is in use until that answers", id());
+                LOG.warn(
+                        "node {} is still blocked on its disk; its directory stays in use until the disk responds",
+                        id());
                 endForCallers();
                 lifecycle.finishClose();
             }

@@ -133,10 +133,10 @@ public final class ClusterEventLog implements AutoCloseable {
         if (leader != null && !leader.equals(toldLeader)) {
             toldLeader = leader;
             if (leader.equals(status.id())) {
-                LOG.info("{} leads cluster {} in term {}", leader, status.clusterId(), status.term());
+                LOG.info("{} is the leader of cluster {} in term {}", leader, status.clusterId(), status.term());
             } else {
                 LOG.info(
-                        "{} follows {}, which leads cluster {} in term {}",
+                        "{} follows {}, the leader of cluster {} in term {}",
                         status.id(),
                         leader,
                         status.clusterId(),
@@ -191,8 +191,8 @@ public final class ClusterEventLog implements AutoCloseable {
             Duration contact = member.lastContact();
             boolean heard = contact != null && contact.toNanos() < LASTING_NANOS;
             String what = heard
-                    ? "hears " + id + ", but " + (why == null ? "gets no answer from it" : "does not reach it")
-                    : "does not hear " + id + (contact == null ? "" : " for " + contact.toSeconds() + " s");
+                    ? "receives from " + id + ", but " + (why == null ? "gets no response from it" : "cannot reach it")
+                    : "has no contact with " + id + (contact == null ? "" : " for " + contact.toSeconds() + " s");
             LOG.warn("{} {} at {}{}", self, what, member.raftAddress(), why == null ? "" : ": " + why);
         }
     }

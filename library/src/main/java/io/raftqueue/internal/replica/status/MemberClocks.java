@@ -107,8 +107,8 @@ public final class MemberClocks {
                 if (!told.contains(member)) {
                     lines.add("the clock of " + member + " is " + Math.abs(ahead) / 1_000 + " s "
                             + (ahead > 0 ? "ahead of" : "behind") + " that of " + String.join(" and ", right)
-                            + ": correct the one that is wrong, and let NTP keep it right; sentAt and the age of"
-                            + " messages are wrong by as much");
+                            + ": correct the one that is wrong, and synchronize it with NTP; sentAt and the"
+                            + " age of messages are off by as much");
                 }
             }
         }

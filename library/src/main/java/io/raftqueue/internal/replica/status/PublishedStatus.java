@@ -104,7 +104,7 @@ public final class PublishedStatus {
     /** Describes this node for timeout messages: its status, and why it is not in its cluster, if so. */
     public String situation() {
         Facts f = facts;
-        String outside = f.removed() ? "removed from its cluster: ask another node" : f.refusal();
+        String outside = f.removed() ? "removed from its cluster: try another node" : f.refusal();
         return status() + (outside == null ? "" : "; " + outside);
     }
 

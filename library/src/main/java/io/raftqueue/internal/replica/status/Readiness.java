@@ -88,7 +88,7 @@ final class Readiness {
             return leaderObstacle(f);
         }
         if (f.leaderSilentMillis() > PATIENCE_MILLIS) {
-            return "the leader is silent for " + TimeText.about(f.leaderSilentMillis());
+            return "no contact with the leader for " + TimeText.about(f.leaderSilentMillis());
         }
         if (f.full()) {
             return "the disk is full: free some space on it, the log cannot append after entry " + f.appliedIndex();
@@ -101,7 +101,8 @@ final class Readiness {
         }
         return f.appliedIndex() < f.knownCommitIndex()
                 ? "catching up: applied " + f.appliedIndex() + " of " + f.knownCommitIndex()
-                : "the leader is heard, but answers no question of this node: it is not reached at its address";
+                : "the leader sends heartbeats, but does not respond to this node's requests: it is "
+                        + "unreachable at its address";
     }
 
     /**
@@ -115,15 +116,16 @@ final class Readiness {
                 .collect(Collectors.joining(", "));
         return silent.isEmpty()
                 ? ""
-                : ": no answer from " + silent
-                        + "; start those that do not run, and if all have moved, give each node the new -members";
+                : ": no response from " + silent
+                        + "; start those that are not running, and if all have moved, give each node the "
+                        + "new -members";
     }
 
     private String way(String raftAddress) {
         String trouble = source.connectionProblem(raftAddress);
         return trouble != null
                 ? trouble
-                : "it is reached, but may not reach this node at "
+                : "it is reachable, but may be unable to reach this node at "
                         + source.self().raftAddress();
     }
 
@@ -132,11 +134,12 @@ final class Readiness {
             return "leader, but no majority has confirmed it yet";
         }
         if (f.awaitsOlderCluster()) {
-            return "leader of a new cluster, which stores nothing in its first second: an older one may know this node";
+            return "leader of a new cluster, which stores nothing in its first second: this node may belong to "
+                    + "an older one";
         }
         return f.stuckMillis() > PATIENCE_MILLIS
                 ? "leader, but nothing was committed for " + TimeText.about(f.stuckMillis())
-                        + ": the disks of too many members do not answer"
+                        + ": the disks of too many members are not responding"
                 : null;
     }
 
@@ -144,7 +147,7 @@ final class Readiness {
     private @Nullable String outside(Facts f) {
         UUID self = source.self().incarnation();
         if (f.configuration() == null) {
-            return f.refusal() != null ? f.refusal() : "in no cluster yet: waiting to be brought in";
+            return f.refusal() != null ? f.refusal() : "in no cluster yet: waiting to be added";
         }
         String cluster = ClusterIdentity.brief(f.configuration().clusterId());
         if (f.removed()) {
@@ -157,10 +160,11 @@ final class Readiness {
             return null;
         }
         boolean forgotten = f.leader() == null || f.leaderSilentMillis() > PATIENCE_MILLIS;
-        return "catching up: " + (f.configuration().member(self) == null ? "no member yet" : "a learner") + ", applied "
+        return "catching up: " + (f.configuration().member(self) == null ? "not a member yet" : "a learner")
+                + ", applied "
                 + f.appliedIndex()
                 + (f.refusal() != null
                         ? "; " + f.refusal()
-                        : forgotten ? "; no leader sends it more: join it again if this lasts" : "");
+                        : forgotten ? "; no leader is replicating to it: join it again if this persists" : "");
     }
 }
