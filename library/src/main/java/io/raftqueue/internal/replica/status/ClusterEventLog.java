@@ -185,7 +185,7 @@ public final class ClusterEventLog implements AutoCloseable {
         if (member.reachable() && why == null) {
             silentSince.remove(id);
             if (toldSilent.remove(id)) {
-                LOG.warn("{} hears {} again", self, id);
+                LOG.warn("{} has contact with {} again", self, id);
             }
         } else if (now - silentSince.computeIfAbsent(id, i -> now) >= LASTING_NANOS && toldSilent.add(id)) {
             Duration contact = member.lastContact();
