@@ -34,7 +34,7 @@ public final class NodeProcess implements AutoCloseable {
 
     /** Nodes say this of others, or of their disk, where the machine stands still for some seconds. */
     private static final Pattern OF_A_SLOW_MACHINE = Pattern.compile(
-            ".* (does not hear|hears|does not serve|serves again|has seen no leader|nearly full|has room again|still not closed).*");
+            ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|nearly full|has enough space again|has capacity again|still not closed).*");
 
     private final Process process;
     private final String commandLine;

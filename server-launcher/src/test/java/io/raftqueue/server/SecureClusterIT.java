@@ -134,7 +134,8 @@ class SecureClusterIT {
         stranger.awaitLine("node05 waits to join .*no TLS connection: .*");
         await().atMost(NodeProcess.SOON)
                 .until(() -> nodes.stream()
-                        .anyMatch(node -> node.err().stream().anyMatch(line -> line.contains("no connection from "))));
+                        .anyMatch(node ->
+                                node.err().stream().anyMatch(line -> line.contains("rejected a connection from "))));
 
         Files.writeString(processes.directory().resolve("ops.token"), ops + "\n");
         NodeProcess status = ended("status " + http + " --ca=certs/ca.pem --token-file=ops.token");

@@ -101,7 +101,7 @@ class PeerLinkTest {
     void aFrozenMemberIsNotSaidToEndConnections() throws IOException {
         try (Socket frozen = frozen()) {
             await().until(() -> link.trouble() != null);
-            assertThat(link.trouble()).contains("suspended").doesNotContain("ends", "certificate");
+            assertThat(link.trouble()).contains("suspended").doesNotContain("closes", "certificate");
             assertThat(frozen.isClosed()).isFalse();
         }
     }

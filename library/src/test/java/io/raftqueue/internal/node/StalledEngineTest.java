@@ -89,7 +89,7 @@ class StalledEngineTest {
                 .allSatisfy(call -> assertThatThrownBy(call::join)
                         .cause()
                         .isInstanceOf(NoLeaderException.class)
-                        .hasMessageContaining("its disk does not answer"));
+                        .hasMessageContaining("its disk is not responding"));
         goesOn.countDown();
         assertThat(queue.browse(10))
                 .singleElement()

@@ -147,7 +147,7 @@ class JoiningStoriesTest {
             String alias = cluster.raftAddress(2).replace("localhost", "127.0.0.1");
             assertRefused(
                     Reason.CONFLICT,
-                    "node02 answers at " + alias + ", but is reached at " + cluster.raftAddress(2),
+                    "node02 responds at " + alias + ", but advertises " + cluster.raftAddress(2),
                     () -> first.join("node02", alias, PATIENCE).join());
             assertThat(voters(first)).isEqualTo(1);
         }

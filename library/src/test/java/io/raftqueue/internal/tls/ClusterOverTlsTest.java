@@ -186,7 +186,7 @@ class ClusterOverTlsTest {
             });
             node.queue("orders", PayloadCodec.string()).send("goes on");
             TestAuthority.write(file, good.replace("-----END PRIVATE KEY-----", ""));
-            await().until(() -> told.told().stream().anyMatch(line -> line.contains("is cut off")));
+            await().until(() -> told.told().stream().anyMatch(line -> line.contains("is truncated")));
             TestAuthority.write(file, shop.issue("urn:raftqueue:shop:node01").pem());
             awaitReadAgain(told);
         }
@@ -244,7 +244,7 @@ class ClusterOverTlsTest {
     }
 
     private static void awaitReadAgain(LoggedLines told) {
-        await().atMost(PATIENCE).until(() -> told.told().stream().anyMatch(line -> line.contains("read again")));
+        await().atMost(PATIENCE).until(() -> told.told().stream().anyMatch(line -> line.contains(": reloaded, ")));
     }
 
     private SSLContext context(TestAuthority.Issued own) {

@@ -138,10 +138,10 @@ class PemFilesTest {
                 "CERTIFICATE | has no key",
                 "KEY OWN KEY | keys, not one",
                 "KEY CERTIFICATE | do not belong together",
-                "nothing | is no PEM file",
+                "nothing | is not a PEM file",
                 "REQUEST | have it signed",
                 "CRL | remove it from the file",
-                "HALF | is cut off",
+                "HALF | is truncated",
                 "DAMAGED | its lines are damaged"
             })
     void aWrongFileIsRefusedWithItsCause(String given) throws IOException {
