@@ -52,7 +52,7 @@ class JmxIT {
                             name, "join", new Object[] {"node09", "localhost:" + processes.freePort()}, new String[] {
                                 "java.lang.String", "java.lang.String"
                             }))
-                    .hasStackTraceContaining("nothing answers as a RaftQueue node at localhost:");
+                    .hasStackTraceContaining("no RaftQueue node responds at localhost:");
         }
         assertThat(node.complaints()).isEmpty();
     }

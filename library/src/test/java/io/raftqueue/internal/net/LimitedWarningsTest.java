@@ -22,6 +22,6 @@ class LimitedWarningsTest {
         warnings.add("again", now);
         warnings.add("and again", now);
         warnings.add("and again", now);
-        assertThat(lines).hasSize(4).endsWith("again (998 such warnings were left out before this one)", "and again");
+        assertThat(lines).hasSize(4).endsWith("again (998 such warnings were suppressed before this one)", "and again");
     }
 }

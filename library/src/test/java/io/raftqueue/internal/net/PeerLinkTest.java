@@ -109,7 +109,7 @@ class PeerLinkTest {
     @Test
     void aMemberThatEndsConnectionsMayWantACertificate() throws IOException {
         frozen().close();
-        await().until(() -> String.valueOf(link.trouble()).contains("it may want a certificate"));
+        await().until(() -> String.valueOf(link.trouble()).contains("it may require a certificate"));
     }
 
     @Test

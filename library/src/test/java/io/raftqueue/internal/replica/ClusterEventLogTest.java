@@ -52,14 +52,14 @@ class ClusterEventLogTest {
     @Test
     void aLeaderIsToldOnceAndItsSilenceOnce() {
         follows();
-        assertThat(lines.told()).containsExactly("INFO node02 follows node01, which leads cluster 0000 in term 1");
+        assertThat(lines.told()).containsExactly("INFO node02 follows node01, the leader of cluster 0000 in term 1");
         pass(20, false);
         assertThat(lines.told())
                 .singleElement()
                 .asString()
-                .matches("WARN node02 does not hear node01 for \\d s at app1:3001");
+                .matches("WARN node02 has no contact with node01 for \\d s at app1:3001");
         pass(10, true);
-        assertThat(lines.told()).containsExactly("WARN node02 hears node01 again");
+        assertThat(lines.told()).containsExactly("WARN node02 has contact with node01 again");
     }
 
     /** A program that embeds a node sees else only that its calls wait. */
@@ -69,7 +69,7 @@ class ClusterEventLogTest {
         assertThat(lines.told())
                 .singleElement()
                 .asString()
-                .startsWith("INFO node02 does not serve: in no cluster yet: waiting for a member at app1:3001");
+                .startsWith("INFO node02 is not ready: in no cluster yet: waiting for a member at app1:3001");
     }
 
     /** Such as the ways in which the addresses of a host fail, which are tried in turns. It may wait for months. */
@@ -119,7 +119,7 @@ class ClusterEventLogTest {
         node.now += 11_000 * LoneCore.MILLI;
         pass(3, true);
         assertThat(lines.told())
-                .containsExactly("WARN node02 stood still for 11 s: its process or machine was suspended, or had no"
+                .containsExactly("WARN node02 stalled for 11 s: its process or machine was suspended, or had no"
                         + " processor time");
     }
 
@@ -128,7 +128,7 @@ class ClusterEventLogTest {
         trouble = "host app1 is not known";
         follows();
         assertThat(lines.told())
-                .contains("WARN node02 hears node01, but does not reach it at app1:3001: host app1 is not known");
+                .contains("WARN node02 receives from node01, but cannot reach it at app1:3001: host app1 is not known");
     }
 
     /** As long as the node runs, its log goes on. */

@@ -94,7 +94,7 @@ class ClusterIdentityTest {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
         node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, false))));
         assertThat(node.status(core).removed()).isFalse();
-        assertThat(node.status(core).notReady()).containsExactly("catching up: no member yet, applied 1");
+        assertThat(node.status(core).notReady()).containsExactly("catching up: not a member yet, applied 1");
         node.hears(core, new AppendRequest(1, 1, 1, 2, 0, List.of(LoneCore.configuration(2, true))));
         assertThat(node.status(core).removed()).isFalse();
         node.hears(core, new AppendRequest(1, 2, 1, 3, 0, List.of(LoneCore.configuration(3, false))));
@@ -111,7 +111,7 @@ class ClusterIdentityTest {
         node.pass(core, 5_000);
         assertThat(node.status(core).notReady())
                 .containsExactly(
-                        "catching up: a learner, applied 1; no leader sends it more: join it again if this lasts");
+                        "catching up: a learner, applied 1; no leader is replicating to it: join it again if this persists");
         node.receives(
                 core,
                 new AdminAnswer(

@@ -102,7 +102,8 @@ class FullQueuesTest {
             queues.look(ready, List.of(figures(1, refused)), second * SECOND);
         }
         assertThat(lines.told())
-                .containsExactly("WARN queue orders has room again: it holds 1 messages (1 ready, 0 leased, 0 delayed;"
-                        + " maxMessages 2)");
+                .containsExactly(
+                        "WARN queue orders has capacity again: it holds 1 messages (1 ready, 0 leased, 0 delayed;"
+                                + " maxMessages 2)");
     }
 }

@@ -34,7 +34,7 @@ class JoiningStoriesTest {
         try (var cluster = new ClusterFixture(directory, 2)) {
             RaftNode first = cluster.bootstrap();
             RaftNode second = cluster.startAt(2, builder -> builder.awaitJoin());
-            assertThat(second.status().notReady()).containsExactly("in no cluster yet: waiting to be brought in");
+            assertThat(second.status().notReady()).containsExactly("in no cluster yet: waiting to be added");
             assertThat(first.join("node02", cluster.raftAddress(2), PATIENCE).join())
                     .isEqualTo(JoinOutcome.VOTER);
             assertThat(voters(first)).isEqualTo(2);
@@ -65,7 +65,7 @@ class JoiningStoriesTest {
                 String before = configurationIndex(asked);
                 assertRefused(
                         Reason.UNREACHABLE,
-                        "nothing answers as a RaftQueue node at " + cluster.raftAddress(5),
+                        "no RaftQueue node responds at " + cluster.raftAddress(5),
                         () -> asked.join("node05", cluster.raftAddress(5), Duration.ofMillis(900))
                                 .join());
                 assertRefused(

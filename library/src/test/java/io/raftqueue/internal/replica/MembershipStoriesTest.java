@@ -57,7 +57,7 @@ class MembershipStoriesTest {
             awaitVoters(asked, 2);
             assertThatThrownBy(() -> gone.queue("orders", String.class).send("x"))
                     .isInstanceOf(NoLeaderException.class)
-                    .hasMessageContaining("was removed from its cluster; ask node0");
+                    .hasMessageContaining("was removed from its cluster; try node0");
             cluster.stop(leader);
 
             int next = cluster.awaitLeader();
@@ -87,7 +87,7 @@ class MembershipStoriesTest {
             cluster.kill(leader);
             assertThatThrownBy(() -> gone.join("node09", "localhost:1", Duration.ofSeconds(1))
                             .join())
-                    .hasMessageContaining("removed from its cluster: ask another node");
+                    .hasMessageContaining("removed from its cluster: try another node");
         }
     }
 

@@ -36,7 +36,8 @@ final class OperatorAdvice {
     }
 
     private void heed(SimulatedMember m, String refusal) {
-        if (refusal.contains("was put back to an older copy") && refusal.contains("start it with an empty directory")) {
+        if (refusal.contains("was restored from an older copy")
+                && refusal.contains("start it with an empty directory")) {
             hands.startEmpty(m);
         } else if (refusal.contains("remove " + m.name + " first")) { // the copies are of a time before it moved
             ask(Admin.Kind.REMOVE, m);

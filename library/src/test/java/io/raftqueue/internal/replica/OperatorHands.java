@@ -163,7 +163,7 @@ final class OperatorHands {
     private static boolean asksForAddresses(String reason) {
         return reason.contains("-members")
                 || reason.contains("join through another one")
-                || reason.contains("waiting to be brought in");
+                || reason.contains("waiting to be added");
     }
 
     /** One disk is left. It has what was sent since the copies. */

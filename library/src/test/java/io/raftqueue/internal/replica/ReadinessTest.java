@@ -57,7 +57,7 @@ class ReadinessTest {
         }
         assertThat(board.status().notReady())
                 .containsExactly(
-                        "the leader is heard, but answers no question of this node: it is not reached at its address");
+                        "the leader sends heartbeats, but does not respond to this node's requests: it is unreachable at its address");
         node.hears(core, new ReadResponse(1, question(core), 2));
         assertThat(board.status().ready()).isTrue();
     }
@@ -74,8 +74,8 @@ class ReadinessTest {
         assertThat(node.status(core).notReady()).containsExactly("in no cluster yet: waiting for node03 at app3:3001");
         node.receives(core, new HelloAnswer("node03", "app3:3001", "", null, false, "", "", "app3:3001"));
         assertThat(node.status(core).notReady())
-                .containsExactly("in no cluster yet: waiting for node01 at app1:3001 to begin it, which needs an answer"
-                        + " of each node");
+                .containsExactly("in no cluster yet: waiting for node01 at app1:3001 to bootstrap it, which needs a "
+                        + "response from each node");
     }
 
     @Test
@@ -107,7 +107,7 @@ class ReadinessTest {
         assertThat(board.status().ready()).isTrue();
         node.now += 4_000 * LoneCore.MILLI;
         NodeStatus status = board.status();
-        assertThat(status.notReady().toString()).contains("stands still for 4s");
+        assertThat(status.notReady().toString()).contains("stalled for 4s");
         assertThat(status.role()).isEqualTo(Role.CANDIDATE);
         assertThat(status.leaderId()).isNull();
         assertThat(status.figures()).containsEntry(NodeFigure.STATUS_AGE_MILLIS.key(), 4_000.0);

@@ -161,7 +161,7 @@ class RecoveredStoriesTest {
             second.stopped = false;
             story.nodes.start(second);
             story.passes(20);
-            assertThat(story.nodes.stops).hasSize(tries).last().asString().contains("only one can go on");
+            assertThat(story.nodes.stops).hasSize(tries).last().asString().contains("only one can continue");
         }
         assertThat(story.leaderOrNull()).isSameAs(survivor);
     }
@@ -176,7 +176,7 @@ class RecoveredStoriesTest {
         story.nodes.start(survivor);
         story.passes(20);
 
-        assertThat(story.nodes.stops).singleElement().asString().contains("only one can go on");
+        assertThat(story.nodes.stops).singleElement().asString().contains("only one can continue");
         assertThat(others).contains(story.leaderOrNull());
     }
 

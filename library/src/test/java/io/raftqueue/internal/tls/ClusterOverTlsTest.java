@@ -110,7 +110,7 @@ class ClusterOverTlsTest {
                             .asString()
                             .contains("its certificate is signed by CN=shop, and this node trusts only CN=other"));
             await().pollDelay(Duration.ofSeconds(3)).until(() -> true);
-            assertThat(told.told()).singleElement().asString().contains("it refuses the certificate of this node");
+            assertThat(told.told()).singleElement().asString().contains("it rejects the certificate of this node");
             assertThat(nodes.get(0).status().members()).hasSize(3);
         }
     }
@@ -133,7 +133,7 @@ class ClusterOverTlsTest {
                 .until(() -> plain.status()
                         .notReady()
                         .toString()
-                        .contains("it ends each connection without an answer: it may want a certificate"));
+                        .contains("it closes each connection without a response: it may require a certificate"));
     }
 
     /**
@@ -181,7 +181,7 @@ class ClusterOverTlsTest {
                 assertThat(lines)
                         .singleElement()
                         .asString()
-                        .startsWith("ERROR the new certificates are refused, and the old ones stay")
+                        .startsWith("ERROR the new certificates are rejected, and the old ones stay")
                         .contains("its certificate is for urn:raftqueue:shop:node02, and this node is node01");
             });
             node.queue("orders", PayloadCodec.string()).send("goes on");

@@ -106,7 +106,7 @@ class OthersNamesTest {
         try (Socket socket = say(id, sender, null, new Hello("localhost:" + port))) {
             await().untilAsserted(() -> assertThat(log.told())
                     .anyMatch(line -> line.contains(
-                            "it speaks as node01, and its certificate is for urn:raftqueue:shop:node02")));
+                            "it claims to be node01, and its certificate is for urn:raftqueue:shop:node02")));
             assertThat(socket.isConnected()).isTrue();
         }
     }
@@ -133,7 +133,7 @@ class OthersNamesTest {
                     .isInstanceOfSatisfying(
                             AdminAnswer.class,
                             answer -> assertThat(answer.text())
-                                    .contains("node02 is no member, and so can only join itself"));
+                                    .contains("node02 is not a member, and so can only join itself"));
             assertThat(asks.isConnected()).isTrue();
         }
     }

@@ -97,7 +97,7 @@ class StrangersAtTheRaftPortTest {
             assertThat(lines)
                     .singleElement()
                     .asString()
-                    .startsWith("WARN no connection from /127.0.0.1")
+                    .startsWith("WARN rejected a connection from /127.0.0.1")
                     .contains(reason);
         });
     }
@@ -154,7 +154,7 @@ class StrangersAtTheRaftPortTest {
     @Test
     void whoeverHasNoCertificateIsRefused() throws Exception {
         assertThat(isLetIn(dial(context()))).isFalse();
-        refusal("it shows no certificate: start that node with its own");
+        refusal("it presents no certificate: start that node with its own");
     }
 
     @Test
@@ -162,7 +162,7 @@ class StrangersAtTheRaftPortTest {
         SSLSocket socket = (SSLSocket) dial(context(SHOP.member("node02")));
         socket.setEnabledProtocols(new String[] {"TLSv1.2"});
         assertThat(isLetIn(socket)).isFalse();
-        refusal("members speak TLS 1.3");
+        refusal("members use TLS 1.3");
     }
 
     @Test
@@ -170,7 +170,7 @@ class StrangersAtTheRaftPortTest {
         Socket socket = new Socket(InetAddress.getByName("localhost"), port);
         socket.setSoTimeout(10_000);
         assertThat(isLetIn(socket)).isFalse();
-        refusal("it comes without TLS: start that node with a certificate");
+        refusal("it connected without TLS: start that node with a certificate");
     }
 
     /** The JDK does not verify the certificate of such a session again. */

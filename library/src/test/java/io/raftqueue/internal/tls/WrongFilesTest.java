@@ -61,7 +61,7 @@ class WrongFilesTest {
             assertThat(told)
                     .singleElement()
                     .asString()
-                    .startsWith("ERROR the new certificates are refused, and the old ones stay")
+                    .startsWith("ERROR the new certificates are rejected, and the old ones stay")
                     .contains("compare the clocks");
         }
     }
