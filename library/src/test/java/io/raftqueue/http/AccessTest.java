@@ -287,7 +287,7 @@ class AccessTest {
             Files.writeString(file, before.replaceFirst("worker", "# worker"));
             RawHttp.Answer ended = waiting.get();
             assertThat(ended.status()).isEqualTo(401);
-            assertThat(ended.text()).contains("taken away");
+            assertThat(ended.text()).contains("revoked");
             assertThat(staying).isNotDone();
             orders.send("for the other");
             assertThat(staying.get().text()).contains("for the other");
@@ -322,7 +322,7 @@ class AccessTest {
             Files.writeString(file, "# nobody\n");
             RawHttp.Answer ended = backup.get(20, TimeUnit.SECONDS);
             assertThat(ended.status()).isEqualTo(401);
-            assertThat(ended.text()).contains("taken away");
+            assertThat(ended.text()).contains("revoked");
         } finally {
             snapshot.countDown();
         }

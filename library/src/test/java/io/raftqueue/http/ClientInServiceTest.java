@@ -96,8 +96,9 @@ class ClientInServiceTest {
 
     @Test
     void aServerWhoseCertificateIsNotTrusted() {
-        assertNothingIsSent(client(), "another CA", "Tls.trust");
-        assertNothingIsSent(client().tls(Tls.trust(authority(new TestAuthority("others")))), "another CA", "Tls.trust");
+        assertNothingIsSent(client(), "untrusted CA", "Tls.trust");
+        assertNothingIsSent(
+                client().tls(Tls.trust(authority(new TestAuthority("others")))), "untrusted CA", "Tls.trust");
     }
 
     @Test

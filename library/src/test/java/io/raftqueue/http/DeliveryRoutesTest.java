@@ -161,7 +161,7 @@ class DeliveryRoutesTest {
                 .isLessThan(500);
         assertThat(request("PUT /queues/orders", "{\"paused\":true,\"paused\":true}")
                         .text())
-                .contains("\"status\":400", "is there twice");
+                .contains("\"status\":400", "appears twice");
         String quoted = request(
                         "POST /queues/orders/messages:batch",
                         "{\"messages\":[{\"payload\":1,\"key\":[" + "0,".repeat(100_000) + "0]}]}")

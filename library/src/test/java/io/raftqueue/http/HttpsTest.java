@@ -103,7 +103,7 @@ class HttpsTest {
         }
         assertThat(answer.status()).isEqualTo(400);
         assertThat(answer.text())
-                .contains("urn:raftqueue:not-applied:use-https", "https://localhost:1", "make a new one")
+                .contains("urn:raftqueue:not-applied:use-https", "https://localhost:1", "create a new one")
                 .doesNotContain("rq_secret");
         assertThat(plain("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n").status()).isEqualTo(400);
         assertThat(queue.size()).isZero();

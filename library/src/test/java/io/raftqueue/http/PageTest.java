@@ -117,7 +117,7 @@ class PageTest {
         Map<String, Integer> backlog = Map.of("emails", 1_240, "invoices", 37, "thumbnails", 310);
         backlog.forEach((name, size) -> queue(name).sendAll(Collections.nCopies(size, "message")));
         Page page = chromium.open(url, 1100, ColorScheme.LIGHT);
-        page.setViewportSize(1100, 560);
+        page.setViewportSize(1100, 650);
         try (Worker emails =
                         queue("emails").subscribe(1, delivery -> queue("emails").send(delivery.payload()));
                 Worker thumbnails = queue("thumbnails")
@@ -128,6 +128,13 @@ class PageTest {
             assertThat(page.locator("table.queues tbody th"))
                     .hasText(new String[] {"emails", "invoices", "thumbnails"});
             assertThat(page.locator(".members")).containsText("node03");
+            assertThat(page.locator("table.queues tbody th").last())
+                    .isInViewport(new LocatorAssertions.IsInViewportOptions().setRatio(1));
+            assertThat(page.locator(".chart figcaption, .members td")
+                            .evaluateAll(
+                                    "all => all.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent)"))
+                    .as("overflowing legends and truncated cells")
+                    .isEqualTo(List.of());
             page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui.png")));
         }
         backlog.keySet().forEach(name -> NODES.get(0).deleteQueue(name).join());
@@ -141,11 +148,11 @@ class PageTest {
         queue("html").send(evil);
         Page page = open("#/queues/html");
         page.locator("summary").first().click();
-        assertThat(page.locator(".whole pre")).hasText(evil);
+        assertThat(page.locator(".detail pre")).hasText(evil);
         page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName("Dead"))
                 .click();
         page.locator("summary").first().click();
-        assertThat(page.locator(".whole .complaint")).hasText(evil);
+        assertThat(page.locator(".detail .error-text")).hasText(evil);
         assertThat(page.locator("img")).hasCount(0);
         assertThat(page).hasTitle("html · RaftQueue");
     }
@@ -157,7 +164,7 @@ class PageTest {
         assertThat(page.locator(".none").first()).containsText("There is no queue forms");
         send(page, "{\"id\":12345678901234567890,\"price\":1.0,\"all\":[]}");
         page.locator("summary").first().click();
-        assertThat(page.locator(".whole pre"))
+        assertThat(page.locator(".detail pre"))
                 .hasText("{\n  \"id\": 12345678901234567890,\n  \"price\": 1.0,\n  \"all\": []\n}");
     }
 
@@ -165,7 +172,7 @@ class PageTest {
         button(page, "Send a message").click();
         page.locator("dialog textarea").fill(text);
         button(page, "Send").click();
-        assertThat(page.locator("#said")).containsText("Sent: ");
+        assertThat(page.locator("#toast")).containsText("Sent: ");
     }
 
     @Test
@@ -176,7 +183,7 @@ class PageTest {
             fail(orders, "no such customer");
         }
         Page page = open("");
-        page.locator(".troubles")
+        page.locator(".issues")
                 .getByRole(AriaRole.LINK, new Locator.GetByRoleOptions().setName("orders"))
                 .click();
         assertThat(page.locator("summary")).hasCount(3);
@@ -194,7 +201,7 @@ class PageTest {
         assertThat(orders.deadLetters().size()).isEqualTo(2);
         button(page, "Purge…").click();
         button(page, "Purge 2 dead letters").click();
-        assertThat(page.locator("#said")).hasText("Purged 2 messages.");
+        assertThat(page.locator("#toast")).hasText("Purged 2 messages.");
         assertThat(orders.deadLetters().size()).isZero();
     }
 
@@ -207,8 +214,8 @@ class PageTest {
         assertThat(page.locator(".settings [role=alert]")).containsText("maxMessages");
         page.getByLabel("maxMessages").fill("1");
         button(page, "Save").click();
-        assertThat(page.locator("#said")).hasText("Changed maxMessages.");
-        assertThat(page.locator(".troubles")).containsText("mails is full: sends are rejected");
+        assertThat(page.locator("#toast")).hasText("Changed maxMessages.");
+        assertThat(page.locator(".issues")).containsText("mails is full: sends are rejected");
         assertThat(NODES.get(0).queueStats("mails").settings().maxMessages()).isEqualTo(1);
     }
 
@@ -218,7 +225,7 @@ class PageTest {
         Page page = open("#/?filter=far");
         assertThat(page.locator(".live")).hasText("live");
         Chromium.delay(page, Duration.ofSeconds(3));
-        assertThat(page.locator(".troubles")).containsText("node01 has not answered since");
+        assertThat(page.locator(".issues")).containsText("node01 has not responded since");
 
         queue("far").send("a");
 
@@ -244,7 +251,7 @@ class PageTest {
             page.keyboard().press("Tab");
         }
         page.keyboard().press("Enter");
-        assertThat(page.locator(".whole pre")).hasText("typed");
+        assertThat(page.locator(".detail pre")).hasText("typed");
     }
 
     private static boolean isFocused(Page page, String selector) {
@@ -305,13 +312,13 @@ class PageTest {
                 .start()) {
             Page page = chromium.open("http://" + guarded.address() + "/", 1280, ColorScheme.LIGHT);
             page.getByLabel("Token").fill("rq_wrong");
-            button(page, "Open").click();
+            button(page, "Sign in").click();
             assertThat(page.locator("[role=alert]")).containsText("this token is not in the access file");
             page.getByLabel("Token").fill("rq_\u2026");
-            button(page, "Open").click();
-            assertThat(page.locator(".troubles")).hasCount(0); // such as "the node is not responding"
+            button(page, "Sign in").click();
+            assertThat(page.locator(".issues")).hasCount(0); // such as "the node is not responding"
             page.getByLabel("Token").fill(token);
-            button(page, "Open").click();
+            button(page, "Sign in").click();
             assertThat(page.locator("table.queues tbody th")).hasText("guarded");
             assertThat(button(page, "New queue")).isHidden();
             page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName("guarded"))
@@ -324,8 +331,8 @@ class PageTest {
             Files.writeString(file, Files.readString(file).replace("support", "# support"));
             assertThat(page.locator("[role=alert]")).containsText("this token is not in the access file");
             page.getByLabel("Token").fill(shop);
-            button(page, "Open").click();
-            assertThat(page.locator(".troubles")).containsText("this needs role browse");
+            button(page, "Sign in").click();
+            assertThat(page.locator(".issues")).containsText("this needs role browse");
             assertThat(page.locator(".content")).isHidden();
         }
     }
@@ -339,12 +346,12 @@ class PageTest {
         assertThat(page.locator(".members")).containsText("node03");
         HTTPS.get(2).close();
         NODES.get(2).close();
-        assertThat(page.locator(".troubles"))
+        assertThat(page.locator(".issues"))
                 .containsText("node03 is unreachable: one more failure stops the queue", soon);
 
         HTTPS.get(0).close();
-        assertThat(page.locator(".troubles")).containsText("node01 has not answered since", soon);
-        page.locator(".troubles")
+        assertThat(page.locator(".issues")).containsText("node01 has not responded since", soon);
+        page.locator(".issues")
                 .getByRole(AriaRole.LINK, new Locator.GetByRoleOptions().setName("node02"))
                 .click();
         assertThat(page.locator("#top")).containsText("node02");

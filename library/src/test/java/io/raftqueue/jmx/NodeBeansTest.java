@@ -342,7 +342,7 @@ class NodeBeansTest {
         assertThat(full.getSource()).isEqualTo(new ObjectName(NODE));
         assertThat(heardOfQueue.take().getSource()).isEqualTo(new ObjectName(ORDERS));
         lone.replica.fail(new java.io.IOException("Input/output error"));
-        assertThat(heard.take().getMessage()).contains("stopped for good").contains("Input/output error");
+        assertThat(heard.take().getMessage()).contains("failed permanently").contains("Input/output error");
     }
 
     @Test

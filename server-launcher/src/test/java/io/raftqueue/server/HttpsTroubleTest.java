@@ -100,7 +100,7 @@ class HttpsTroubleTest {
         Instant then = Instant.now().minus(Duration.ofDays(1_000));
         Path old = certificates(folder.resolve("old"), then, then);
 
-        assertThat(answerOf("old", "127.0.0.1", old)).contains("its certificate has expired", "renews it");
+        assertThat(answerOf("old", "127.0.0.1", old)).contains("its certificate has expired", "to renew it");
     }
 
     private String answerOf(String certificates, String host, Path trusted) throws Exception {

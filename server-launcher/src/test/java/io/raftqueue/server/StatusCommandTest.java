@@ -12,7 +12,7 @@ class StatusCommandTest {
     @Test
     void whatTheSilentMembersMeanIsSaid() {
         assertThat(shortage(true, true, true)).isNull();
-        assertThat(shortage(true, false, true)).isEqualTo("n2 is unreachable: one more failure stops the queue");
+        assertThat(shortage(true, false, true)).isEqualTo("n2 is not reached: one more failure stops the queue");
         assertThat(shortage(true, false, true, true, true)).isEqualTo("n2 is not reached: a majority is left");
         assertThat(shortage(false, false, true, true, true))
                 .isEqualTo("n1, n2 are not reached: one more failure stops the queue");

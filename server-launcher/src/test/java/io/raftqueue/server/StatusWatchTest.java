@@ -96,7 +96,7 @@ class StatusWatchTest {
         assertThat(wrong(new StatusWatch(null, null, Duration.ZERO).round(view)))
                 .startsWith(
                         "node01 does not serve: no leader",
-                        "node03 is unreachable: one more failure stops the queue",
+                        "node03 is not reached: one more failure stops the queue",
                         "sends are refused, receives go on: node02 is full")
                 .last()
                 .asString()

@@ -1,71 +1,71 @@
-import {h, put, s, set} from './dom.js';
+import {h, s, setAttr, setText} from './dom.js';
 
 const WIDTH = 400;
 const HEIGHT = 72;
 const SPANS = [1, 2, 5, 15].map(minutes => minutes * 60_000);
 
-/** A number that is easy to read, and not below the given one. */
-function rounded(most) {
-  const step = 10 ** Math.floor(Math.log10(most));
-  return [1, 2, 5, 10].map(factor => factor * step).find(value => value >= most * 0.999);
+/** Rounds up to 1, 2 or 5 times a power of ten. */
+function niceCeiling(max) {
+  const step = 10 ** Math.floor(Math.log10(max));
+  return [1, 2, 5, 10].map(factor => factor * step).find(value => value >= max * 0.999);
 }
 
 /**
- * Curves of up to a quarter of an hour. Each line has a `name`, a `value` of a point, which is null where there is none,
- * and the class that draws it.
+ * A line chart of up to 15 minutes. Each line has a `name`, a `value` function that returns null for a gap,
+ * and a `className`.
  */
 export function chart(title, lines, text) {
-  const paths = lines.map(line => s('path', {class: line.look, 'vector-effect': 'non-scaling-stroke'}));
+  const paths = lines.map(line => s('path', {class: line.className, 'vector-effect': 'non-scaling-stroke'}));
   const area = s('path', {class: 'area'});
-  const figures = lines.map(() => h('b', {}));
+  const values = lines.map(() => h('b', {}));
   const top = h('span', {class: 'top'});
   const cursor = h('span', {class: 'cursor', hidden: true});
   const when = h('span', {class: 'when'});
-  const drawing = s('svg', {viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true'},
-    s('path', {class: 'ground', d: `M0 ${HEIGHT - 0.5}H${WIDTH}M0 0.5H${WIDTH}`, 'vector-effect': 'non-scaling-stroke'}),
+  const svg = s('svg', {viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', 'aria-hidden': 'true'},
+    s('path', {class: 'grid', d: `M0 ${HEIGHT - 0.5}H${WIDTH}M0 0.5H${WIDTH}`, 'vector-effect': 'non-scaling-stroke'}),
     area, ...paths);
-  const plot = h('div', {class: 'plot'}, drawing, top, cursor);
+  const plot = h('div', {class: 'plot'}, svg, top, cursor);
   const element = h('figure', {class: 'chart'},
     h('figcaption', {}, h('span', {class: 'title'}, title),
-      ...lines.map((line, i) => h('span', {class: `legend ${line.look}`}, line.name, ' ', figures[i]))),
+      ...lines.map((line, i) => h('span', {class: `legend ${line.className}`}, line.name, ' ', values[i]))),
     plot, h('div', {class: 'axis', 'aria-hidden': 'true'}, when, h('span', {}, 'now')));
   let points = [];
-  let pointed = null;
+  let hoverTime = null;
   let span = SPANS[0];
 
   function legend() {
-    const point = pointed == null || !points.length ? null
-      : points.reduce((a, b) => Math.abs(b.at - pointed) < Math.abs(a.at - pointed) ? b : a);
+    const point = hoverTime == null || !points.length ? null
+      : points.reduce((a, b) => Math.abs(b.at - hoverTime) < Math.abs(a.at - hoverTime) ? b : a);
     lines.forEach((line, i) => {
       const value = (point ?? points.at(-1)) && line.value(point ?? points.at(-1));
-      put(figures[i], value == null ? '–' : text(value));
+      setText(values[i], value == null ? '–' : text(value));
     });
-    put(when, point ? new Date(point.at).toLocaleTimeString() : `last ${span / 60_000} min`);
+    setText(when, point ? new Date(point.at).toLocaleTimeString() : `last ${span / 60_000} min`);
   }
 
   plot.addEventListener('pointermove', event => {
     const box = plot.getBoundingClientRect();
-    const share = (event.clientX - box.left) / box.width;
-    pointed = (points.at(-1)?.at ?? Date.now()) - (1 - share) * span;
+    const fraction = (event.clientX - box.left) / box.width;
+    hoverTime = (points.at(-1)?.at ?? Date.now()) - (1 - fraction) * span;
     cursor.hidden = false;
-    cursor.style.left = `${100 * share}%`;
+    cursor.style.left = `${100 * fraction}%`;
     legend();
   });
   plot.addEventListener('pointerleave', () => {
-    pointed = null;
+    hoverTime = null;
     cursor.hidden = true;
     legend();
   });
 
   return {
     element,
-    show(all) {
-      points = all;
+    show(newPoints) {
+      points = newPoints;
       const end = points.at(-1)?.at ?? 0;
-      span = SPANS.find(each => each >= end - (points[0]?.at ?? end)) ?? SPANS.at(-1);
-      const most = Math.max(0, ...lines.flatMap(line => points.map(point => line.value(point) ?? 0)));
-      const scale = most > 0 ? rounded(most) : 1;
-      put(top, most > 0 ? text(scale) : '');
+      span = SPANS.find(candidate => candidate >= end - (points[0]?.at ?? end)) ?? SPANS.at(-1);
+      const max = Math.max(0, ...lines.flatMap(line => points.map(point => line.value(point) ?? 0)));
+      const scale = max > 0 ? niceCeiling(max) : 1;
+      setText(top, max > 0 ? text(scale) : '');
       lines.forEach((line, i) => {
         let path = '';
         let drawn = false;
@@ -77,12 +77,12 @@ export function chart(title, lines, text) {
           }
           drawn = value != null;
         }
-        set(paths[i], 'd', path);
+        setAttr(paths[i], 'd', path);
         if (i === 0) {
-          // Closed at the ground, piece by piece, because there may be gaps.
-          set(area, 'd', path.split('M').slice(1).map(piece => {
-            const xs = piece.split('L').map(place => place.split(' ')[0]);
-            return `M${xs[0]} ${HEIGHT}L${piece}L${xs.at(-1)} ${HEIGHT}Z`;
+          // Close each segment at the baseline separately, because there may be gaps.
+          setAttr(area, 'd', path.split('M').slice(1).map(segment => {
+            const xs = segment.split('L').map(coordinates => coordinates.split(' ')[0]);
+            return `M${xs[0]} ${HEIGHT}L${segment}L${xs.at(-1)} ${HEIGHT}Z`;
           }).join(''));
         }
       });

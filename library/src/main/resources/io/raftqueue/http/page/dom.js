@@ -1,16 +1,16 @@
-// Elements without a framework. Text always becomes text: nothing here reads HTML, and the browser forbids it, too.
+// DOM helpers. Strings always become text nodes: nothing here parses HTML, and the Trusted Types policy forbids it.
 
-/** h('a', {href: '#/', onclick: go}, 'Queues'): an element. What is null or false is left out. */
+/** Creates an element: h('a', {href: '#/', onclick: go}, 'Queues'). Null and false values are skipped. */
 export function h(name, attributes, ...children) {
-  return filled(document.createElement(name), attributes, children);
+  return populate(document.createElement(name), attributes, children);
 }
 
-/** The same for SVG. */
+/** Creates an SVG element. */
 export function s(name, attributes, ...children) {
-  return filled(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
+  return populate(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
 }
 
-function filled(element, attributes, children) {
+function populate(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes ?? {})) {
     if (name.startsWith('on')) {
       element.addEventListener(name.slice(2), value);
@@ -22,14 +22,14 @@ function filled(element, attributes, children) {
   return element;
 }
 
-/** Changes the text of an element only if it is another one, so that a reader's selection stays. */
-export function put(element, text) {
+/** Sets the text of an element only if it differs, to preserve the user's selection. */
+export function setText(element, text) {
   if (element.textContent !== String(text)) {
     element.textContent = text;
   }
 }
 
-export function set(element, name, value) {
+export function setAttr(element, name, value) {
   if (value == null || value === false) {
     element.removeAttribute(name);
   } else if (element.getAttribute(name) !== String(value === true ? '' : value)) {
@@ -37,26 +37,26 @@ export function set(element, name, value) {
   }
 }
 
-const shown = new WeakMap();
+const childrenByKey = new WeakMap();
 
-/** Shows one child for each item, and keeps those that are there, with their focus. `end` stays behind them. */
-export function each(parent, items, key, make, update, end = null) {
-  const before = shown.get(parent) ?? new Map();
-  const now = new Map(items.map(item => [key(item), before.get(key(item)) ?? make(item)]));
-  shown.set(parent, now);
+/** Renders one child per item, reusing existing children by key so that they keep focus. `end` stays last. */
+export function reconcile(parent, items, key, create, update, end = null) {
+  const before = childrenByKey.get(parent) ?? new Map();
+  const now = new Map(items.map(item => [key(item), before.get(key(item)) ?? create(item)]));
+  childrenByKey.set(parent, now);
   for (const [name, child] of before) {
     if (now.get(name) !== child) {
       child.remove();
     }
   }
-  let place = now.size ? [...now.values()].find(child => child.parentNode === parent) ?? end : end;
+  let cursor = now.size ? [...now.values()].find(child => child.parentNode === parent) ?? end : end;
   for (const item of items) {
     const child = now.get(key(item));
     update(child, item);
-    if (child === place) {
-      place = place.nextSibling;
+    if (child === cursor) {
+      cursor = cursor.nextSibling;
     } else {
-      parent.insertBefore(child, place);
+      parent.insertBefore(child, cursor);
     }
   }
 }

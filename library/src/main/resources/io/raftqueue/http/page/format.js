@@ -1,16 +1,16 @@
-// Figures and times as people read them.
+// Formats numbers and times for display.
 
-const whole = new Intl.NumberFormat('en-US', {maximumFractionDigits: 0});
+const integer = new Intl.NumberFormat('en-US', {maximumFractionDigits: 0});
 const precise = new Intl.NumberFormat('en-US', {maximumSignificantDigits: 2});
 
-export const count = number => whole.format(number);
+export const count = number => integer.format(number);
 
 /** 1 message, 2 messages. */
-export const counted = (number, what) => `${count(number)} ${what}${number === 1 ? '' : 's'}`;
+export const pluralize = (number, noun) => `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 
-export const rate = number => (number >= 10 || number === 0 ? whole : precise).format(number);
+export const rate = number => (number >= 10 || number === 0 ? integer : precise).format(number);
 
-export const millis = number => `${(number >= 10 ? whole : precise).format(number)} ms`;
+export const millis = number => `${(number >= 10 ? integer : precise).format(number)} ms`;
 
 export function bytes(number) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
@@ -20,11 +20,11 @@ export function bytes(number) {
     value /= 1024;
     unit++;
   }
-  return `${unit === 0 || value >= 100 ? whole.format(value) : value.toFixed(1)} ${units[unit]}`;
+  return `${unit === 0 || value >= 100 ? integer.format(value) : value.toFixed(1)} ${units[unit]}`;
 }
 
-/** "1500ms", as the server writes times. */
-export const read = time => Number.parseInt(time, 10);
+/** Parses a duration as the server writes it, such as "1500ms". */
+export const parseMillis = time => Number.parseInt(time, 10);
 
 export function duration(milliseconds) {
   const seconds = milliseconds / 1000;
@@ -38,4 +38,4 @@ export function duration(milliseconds) {
   return seconds < 36 * 3600 ? `${(seconds / 3600).toFixed(1)} h` : `${Math.round(seconds / 86400)} d`;
 }
 
-export const clock = at => new Date(at).toLocaleTimeString(undefined, {hour: '2-digit', minute: '2-digit', second: '2-digit'});
+export const formatTime = at => new Date(at).toLocaleTimeString(undefined, {hour: '2-digit', minute: '2-digit', second: '2-digit'});

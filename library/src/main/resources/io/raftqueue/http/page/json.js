@@ -1,6 +1,6 @@
-// Messages as they were sent: a browser's own parser would change large numbers, and make 1 of 1.0.
+// Handles payloads as raw JSON text: JSON.parse would round large numbers, and turn 1.0 into 1.
 
-/** The place of the quote that ends the string which begins at `from`. */
+/** Returns the index of the closing quote of the string that starts at `from`. */
 function endOfString(json, from) {
   let at = from + 1;
   while (json[at] !== '"') {
@@ -9,7 +9,7 @@ function endOfString(json, from) {
   return at;
 }
 
-/** The place behind the value that begins at `from`, in an object or an array. */
+/** Returns the index after the value that starts at `from`, in an object or an array. */
 function endOfValue(json, from) {
   let depth = 0;
   for (let at = from; at < json.length; at++) {
@@ -27,28 +27,28 @@ function endOfValue(json, from) {
   return json.length;
 }
 
-/** The messages of an answer, which is compact. Each has its `payload` as JSON text; the other fields are parsed. */
-export function messages(answer) {
+/** Parses the messages of a compact response. Each `payload` stays JSON text; the other fields are parsed. */
+export function messages(response) {
   const found = [];
-  let at = answer.indexOf('[') + 1;
-  while (answer[at] === '{') {
+  let at = response.indexOf('[') + 1;
+  while (response[at] === '{') {
     const message = {};
-    while (answer[at] !== '}') {
-      const colon = answer.indexOf('":', at) + 1;
-      const field = answer.slice(at + 2, colon - 1);
-      const end = endOfValue(answer, colon + 1);
-      const value = answer.slice(colon + 1, end);
+    while (response[at] !== '}') {
+      const colon = response.indexOf('":', at) + 1;
+      const field = response.slice(at + 2, colon - 1);
+      const end = endOfValue(response, colon + 1);
+      const value = response.slice(colon + 1, end);
       message[field] = field === 'payload' ? value : JSON.parse(value);
       at = end;
     }
     found.push(message);
-    at += answer[at + 1] === ',' ? 2 : 1;
+    at += response[at + 1] === ',' ? 2 : 1;
   }
   return found;
 }
 
-/** JSON with line breaks and indentation of its own. */
-export function indented(json) {
+/** Pretty-prints JSON text. */
+export function prettyPrint(json) {
   const out = [];
   let depth = 0;
   const line = () => `\n${'  '.repeat(depth)}`;

@@ -1,169 +1,169 @@
-import {h, put, set} from './dom.js';
+import {h, setAttr, setText} from './dom.js';
 import {chart} from './chart.js';
-import {dialog, say, sendTo} from './dialogs.js';
-import {bytes, count, counted, duration, rate, read} from './format.js';
+import {dialog, openSendDialog, toast} from './dialogs.js';
+import {bytes, count, duration, parseMillis, pluralize, rate} from './format.js';
 import {messages} from './json.js';
 import {messageList} from './messages.js';
-import {ask, queuePath} from './server.js';
+import {queuePath, request} from './server.js';
 import {settingsForm} from './settings.js';
-import {between} from './watch.js';
+import {ratesBetween} from './poller.js';
 
-const PAGE = 50;
+const PAGE_SIZE = 50;
 const SPAN = 15 * 60_000;
 const STATES = {
-  ready: 'Ready: waiting for a worker, the next one first.',
-  leased: 'Leased: a worker has them now.',
-  delayed: 'Delayed: sent with a delay, or waiting after a failure.',
-  dead: 'Dead: set aside, because they failed too often, were rejected, or expired.',
+  ready: 'Ready: waiting for a worker, in delivery order.',
+  leased: 'Leased: being processed by a worker.',
+  delayed: 'Delayed: sent with a delay, or waiting for a retry.',
+  dead: 'Dead letters: messages that failed too often, were rejected, or expired.',
 };
 const SETTINGS = 'settings';
 
-/** One queue: its figures, its messages by state, and its settings. `back` leads to the list from which it was opened. */
-export function queueView(name, first, watch, back) {
-  let state = first;
-  const curves = [
-    chart('Messages per second', [
-      {name: 'sent', look: 'first', value: point => point.sent},
-      {name: 'done', look: 'second', value: point => point.done},
+/** The view of one queue: stats, messages by state, and settings. `back` is the URL of the list it was opened from. */
+export function queueView(name, initialState, poller, back) {
+  let state = initialState;
+  const charts = [
+    chart('Messages/s', [
+      {name: 'sent', className: 'first', value: point => point.sent},
+      {name: 'done', className: 'second', value: point => point.done},
     ], rate),
-    chart('Ready messages', [{name: 'now', look: 'first', value: point => point.ready}], count),
+    chart('Ready messages', [{name: 'now', className: 'first', value: point => point.ready}], count),
   ];
   let points = [];
   const tag = h('span', {class: 'tag'});
   const facts = h('p', {class: 'facts'});
-  const tabs = [...Object.keys(STATES), SETTINGS].map(each => {
+  const tabs = [...Object.keys(STATES), SETTINGS].map(tabState => {
     const number = h('b', {});
     return {
-      each,
+      tabState,
       number,
-      link: h('a', {href: `#${hash(name, each)}`},
-        each[0].toUpperCase() + each.slice(1), ' ', each === SETTINGS ? null : number),
+      link: h('a', {href: `#${hash(name, tabState)}`},
+        tabState[0].toUpperCase() + tabState.slice(1), ' ', tabState === SETTINGS ? null : number),
     };
   });
   const body = h('div', {class: 'body'});
-  const send = h('button', {type: 'button', class: 'primary', onclick: () => sendTo(name, refresh)}, 'Send a message');
+  const send = h('button', {type: 'button', class: 'primary', onclick: () => openSendDialog(name, refresh)}, 'Send a message');
   const pause = h('button', {type: 'button', onclick: () => setPaused()}, 'Pause');
-  const drop = h('button', {type: 'button', class: 'plain', onclick: () => removeQueue()}, 'Delete queue');
-  const gone = h('p', {class: 'none', hidden: true}, `There is no queue ${name}. The first message makes it.`);
+  const deleteButton = h('button', {type: 'button', class: 'plain', onclick: () => removeQueue()}, 'Delete queue');
+  const notFound = h('p', {class: 'none', hidden: true}, `There is no queue ${name}. The first message creates it.`);
   const element = h('div', {class: 'view'},
     h('div', {class: 'heading'},
-      h('h1', {}, h('a', {href: back}, 'Queues'), h('span', {class: 'quiet'}, ' / '), name), tag,
-      h('span', {class: 'gap'}), drop, pause, send),
-    gone,
-    h('div', {class: 'curves'}, curves.map(curve => curve.element)),
+      h('h1', {}, h('a', {href: back}, 'Queues'), h('span', {class: 'muted'}, ' / '), name), tag,
+      h('span', {class: 'gap'}), deleteButton, pause, send),
+    notFound,
+    h('div', {class: 'charts'}, charts.map(item => item.element)),
     facts,
     h('nav', {class: 'tabs', 'aria-label': 'Messages by state'}, tabs.map(tab => tab.link)),
     body);
-  let may = [];
-  let shown = null;
+  let roles = [];
+  let renderedCount = null;
   let loading = false;
 
-  async function showCourse() {
+  async function loadHistory() {
     try {
-      const {recent} = JSON.parse(await ask('GET', `/overview?queue=${encodeURIComponent(name)}&recent=true`));
-      points = [...recent.slice(1).map((sample, i) => between(recent[i], sample)), ...points];
+      const {recent} = JSON.parse(await request('GET', `/overview?queue=${encodeURIComponent(name)}&recent=true`));
+      points = [...recent.slice(1).map((sample, i) => ratesBetween(recent[i], sample)), ...points];
     } catch {
-      // The node does not answer, or refuses: the page says so at the top, and the curves begin now.
+      // The banner already reports that the node is unreachable or rejects requests; the charts start without history.
     }
   }
 
-  const queue = () => watch.overview?.byName.get(name);
+  const queue = () => poller.overview?.byName.get(name);
 
   function refresh() {
-    shown = null;
-    watch.now();
+    renderedCount = null;
+    poller.pollNow();
   }
 
   async function setPaused() {
     const paused = !queue().paused;
     try {
-      await ask('PUT', queuePath(name), {body: JSON.stringify({paused})});
-      say(paused ? `${name} is paused: nobody gets its messages.` : `${name} goes on.`);
-    } catch (problem) {
-      say(problem.message, true);
+      await request('PUT', queuePath(name), {body: JSON.stringify({paused})});
+      toast(paused ? `${name} is paused: its messages are not delivered.` : `${name} was resumed.`);
+    } catch (error) {
+      toast(error.message, true);
     }
-    watch.now();
+    poller.pollNow();
   }
 
   function removeQueue() {
     const {ready, leased, delayed, dead} = queue();
     dialog({
-      title: `Delete ${name} with ${counted(ready + leased + delayed + dead, 'message')}?`,
-      content: [h('p', {}, 'They are gone for good, also those that workers have now, and so are its settings.')],
+      title: `Delete ${name} with ${pluralize(ready + leased + delayed + dead, 'message')}?`,
+      content: [h('p', {}, 'This permanently deletes its settings and all its messages, including leased ones.')],
       action: 'Delete queue',
       danger: true,
-      act: async () => {
-        await ask('DELETE', queuePath(name));
-        say(`${name} was deleted.`);
-        watch.now();
+      onSubmit: async () => {
+        await request('DELETE', queuePath(name));
+        toast(`${name} was deleted.`);
+        poller.pollNow();
         location.hash = '#/';
       },
     });
   }
 
-  /** Actions for all messages of the state that is shown. */
-  function forAll() {
+  /** Returns the bulk actions for the selected state. */
+  function bulkActions() {
     const number = queue()?.[state] ?? 0;
     const {ready = 0, delayed = 0} = queue() ?? {};
-    if (!may.includes('admin') || number === 0 || state === 'leased') {
+    if (!roles.includes('admin') || number === 0 || state === 'leased') {
       return [];
     }
     if (state !== 'dead') {
       return [h('button', {type: 'button', onclick: () => dialog({
-        title: `Purge ${counted(ready + delayed, 'message')} of ${name}?`,
-        content: [h('p', {}, 'All that are ready or delayed are removed for good. Leased and dead ones stay.')],
-        action: `Purge ${counted(ready + delayed, 'message')}`,
+        title: `Purge ${pluralize(ready + delayed, 'message')} of ${name}?`,
+        content: [h('p', {}, 'All ready and delayed messages are permanently deleted. Leased messages and dead letters are kept.')],
+        action: `Purge ${pluralize(ready + delayed, 'message')}`,
         danger: true,
-        act: () => purge(''),
+        onSubmit: () => purge(''),
       })}, 'Purge…')];
     }
     return [
       h('button', {type: 'button', onclick: () => dialog({
-        title: `Requeue ${counted(number, 'dead letter')}?`,
-        content: [h('p', {}, 'They go back to their old places, and are delivered again.')],
+        title: `Requeue ${pluralize(number, 'dead letter')}?`,
+        content: [h('p', {}, 'They return to their original positions, and are delivered again.')],
         action: `Requeue ${count(number)}`,
-        act: async () => {
-          const answer = await ask('POST', `${queuePath(name)}/messages:requeue?max=${Math.min(number, 1e8)}&timeout=60s`);
-          say(`Requeued ${counted(JSON.parse(answer).requeued, 'dead letter')}.`);
+        onSubmit: async () => {
+          const response = await request('POST', `${queuePath(name)}/messages:requeue?max=${Math.min(number, 1e8)}&timeout=60s`);
+          toast(`Requeued ${pluralize(JSON.parse(response).requeued, 'dead letter')}.`);
           refresh();
         },
       })}, 'Requeue all…'),
       h('button', {type: 'button', onclick: () => dialog({
-        title: `Purge ${counted(number, 'dead letter')} of ${name}?`,
-        content: [h('p', {}, 'They are removed for good. All others stay.')],
-        action: `Purge ${counted(number, 'dead letter')}`,
+        title: `Purge ${pluralize(number, 'dead letter')} of ${name}?`,
+        content: [h('p', {}, 'They are permanently deleted. All other messages are kept.')],
+        action: `Purge ${pluralize(number, 'dead letter')}`,
         danger: true,
-        act: () => purge('&state=dead'),
+        onSubmit: () => purge('&state=dead'),
       })}, 'Purge…'),
     ];
   }
 
-  async function purge(which) {
-    const answer = await ask('DELETE', `${queuePath(name)}/messages?timeout=60s${which}`);
-    say(`Purged ${counted(JSON.parse(answer).purged, 'message')}.`);
+  async function purge(query) {
+    const response = await request('DELETE', `${queuePath(name)}/messages?timeout=60s${query}`);
+    toast(`Purged ${pluralize(JSON.parse(response).purged, 'message')}.`);
     refresh();
   }
 
   async function load(from) {
-    const answer = await ask('GET', `${queuePath(name)}/messages?state=${state}&limit=${PAGE}${from ? `&from=${from}` : ''}`);
-    return messages(answer);
+    const response = await request('GET', `${queuePath(name)}/messages?state=${state}&limit=${PAGE_SIZE}${from ? `&from=${from}` : ''}`);
+    return messages(response);
   }
 
-  /** Shows what came, unless somebody chose another tab meanwhile. */
-  async function show(make) {
-    const asked = state;
+  /** Renders the result, unless the user has switched tabs in the meantime. */
+  async function show(build) {
+    const requestedState = state;
     loading = true;
     let parts;
     let found = -1;
     try {
-      [parts, found] = await make();
-    } catch (problem) {
-      parts = [h('p', {class: 'complaint', role: 'alert'}, problem.message)];
+      [parts, found] = await build();
+    } catch (error) {
+      parts = [h('p', {class: 'error-text', role: 'alert'}, error.message)];
     }
     loading = false;
-    if (asked === state) {
+    if (requestedState === state) {
       body.replaceChildren(...parts);
-      shown = found;
+      renderedCount = found;
     } else {
       update();
     }
@@ -171,62 +171,62 @@ export function queueView(name, first, watch, back) {
 
   async function messagesInState() {
     const number = queue()?.[state] ?? 0;
-    const list = messageList(name, state, may, refresh);
-    const some = number > 0 ? await load() : [];
-    list.add(some);
-    const more = h('button', {type: 'button', hidden: some.length < PAGE, onclick: async () => {
+    const list = messageList(name, state, roles, refresh);
+    const firstPage = number > 0 ? await load() : [];
+    list.add(firstPage);
+    const more = h('button', {type: 'button', hidden: firstPage.length < PAGE_SIZE, onclick: async () => {
       try {
         const next = await load(BigInt(list.last()) + 1n);
         list.add(next);
-        more.hidden = next.length < PAGE;
-      } catch (problem) {
-        say(problem.message, true);
+        more.hidden = next.length < PAGE_SIZE;
+      } catch (error) {
+        toast(error.message, true);
       }
     }}, 'Show more');
     return [[
-      h('div', {class: 'above'}, h('span', {class: 'quiet'}, STATES[state]), h('span', {class: 'gap'}),
-        h('button', {type: 'button', onclick: refresh}, 'Refresh'), ...forAll()),
-      some.length ? list.element : h('p', {class: 'none'}, `No message is ${state}.`),
+      h('div', {class: 'above'}, h('span', {class: 'muted'}, STATES[state]), h('span', {class: 'gap'}),
+        h('button', {type: 'button', onclick: refresh}, 'Refresh'), ...bulkActions()),
+      firstPage.length ? list.element : h('p', {class: 'none'}, `No ${state} messages.`),
       more,
     ], number];
   }
 
   async function settings() {
-    return [[await settingsForm(name, may.includes('admin'), () => watch.now())], 0];
+    return [[await settingsForm(name, roles.includes('admin'), () => poller.pollNow())], 0];
   }
 
-  showCourse();
+  loadHistory();
 
   function update() {
-    const figures = queue();
-    gone.hidden = figures != null;
-    may = figures?.may ?? watch.overview.may;
-    send.hidden = !may.includes('send');
-    pause.hidden = drop.hidden = !figures || !may.includes('admin');
+    const stats = queue();
+    notFound.hidden = stats != null;
+    roles = stats?.may ?? poller.overview.may;
+    send.hidden = !roles.includes('send');
+    pause.hidden = deleteButton.hidden = !stats || !roles.includes('admin');
     for (const part of [...element.children].slice(2)) {
-      part.hidden = !figures;
+      part.hidden = !stats;
     }
-    if (!figures) {
+    if (!stats) {
       return;
     }
-    const {at} = watch.overview.now;
+    const {at} = poller.overview.now;
     if (at !== points.at(-1)?.at) {
       points = points.filter(point => at - point.at < SPAN);
-      points.push({at, sent: figures.in, done: figures.out, ready: figures.ready});
+      points.push({at, sent: stats.in, done: stats.out, ready: stats.ready});
     }
-    curves.forEach(curve => curve.show(points));
-    put(tag, figures.full ? 'full' : figures.paused ? 'paused' : '');
-    set(tag, 'class', figures.full ? 'tag grave' : 'tag');
-    put(pause, figures.paused ? 'Resume' : 'Pause');
-    put(facts, `${bytes(figures.bytes)} waiting`
-      + `${figures.ready ? ` · oldest ${duration(read(figures.oldestAge))}` : ''}`
-      + ` · ${count(figures.sent)} sent · ${count(figures.done)} done since it was created`);
+    charts.forEach(item => item.show(points));
+    setText(tag, stats.full ? 'full' : stats.paused ? 'paused' : '');
+    setAttr(tag, 'class', stats.full ? 'tag critical' : 'tag');
+    setText(pause, stats.paused ? 'Resume' : 'Pause');
+    setText(facts, `${bytes(stats.bytes)} waiting`
+      + `${stats.ready ? ` · oldest ${duration(parseMillis(stats.oldestAge))}` : ''}`
+      + ` · ${count(stats.sent)} sent · ${count(stats.done)} done since it was created`);
     for (const tab of tabs) {
-      set(tab.link, 'aria-current', tab.each === state ? 'page' : null);
-      put(tab.number, tab.each === SETTINGS ? '' : count(figures[tab.each]));
+      setAttr(tab.link, 'aria-current', tab.tabState === state ? 'page' : null);
+      setText(tab.number, tab.tabState === SETTINGS ? '' : count(stats[tab.tabState]));
     }
-    // A list that somebody reads stays as it is, but one without messages is shown again when there are some.
-    if (!loading && (shown == null || (state !== SETTINGS && (shown === 0) !== (figures[state] === 0)))) {
+    // Do not reload a list that the user may be reading, unless it changes between empty and non-empty.
+    if (!loading && (renderedCount == null || (state !== SETTINGS && (renderedCount === 0) !== (stats[state] === 0)))) {
       show(state === SETTINGS ? settings : messagesInState);
     }
   }
@@ -238,7 +238,7 @@ export function queueView(name, first, watch, back) {
     update,
     select(next) {
       state = next;
-      shown = null;
+      renderedCount = null;
       update();
     },
   };
@@ -246,4 +246,4 @@ export function queueView(name, first, watch, back) {
 
 const hash = (name, state) => `/queues/${encodeURIComponent(name)}${state === 'ready' ? '' : `/${state}`}`;
 
-export const isState = word => word in STATES || word === SETTINGS;
+export const isState = value => value in STATES || value === SETTINGS;

@@ -1,35 +1,35 @@
-// The table of queues. However many there are, only those in sight are elements.
+// The table of queues. It is virtualized: only the visible rows are in the DOM.
 
-import {each, h, put, set} from './dom.js';
-import {count, counted, duration, rate, read} from './format.js';
+import {h, reconcile, setAttr, setText} from './dom.js';
+import {count, duration, parseMillis, pluralize, rate} from './format.js';
 
 const MARGIN = 12;
-const numbers = (name, label, value, text, look) => ({name, label, value, text, look});
-const quiet = text => number => number === 0 ? '0' : text(number);
+const numberColumn = (name, label, value, text, className) => ({name, label, value, text, className});
+const zeroAware = text => number => number === 0 ? '0' : text(number);
 
 const COLUMNS = [
   {name: 'name', label: 'Queue', value: queue => queue.name},
-  numbers('ready', 'Ready', queue => queue.ready, count),
-  numbers('leased', 'Leased', queue => queue.leased, count, 'wide'),
-  numbers('delayed', 'Delayed', queue => queue.delayed, count, 'wide'),
-  numbers('dead', 'Dead', queue => queue.dead, count, 'dead'),
-  numbers('oldest', 'Oldest', queue => queue.ready ? read(queue.oldestAge) : 0, quiet(duration)),
-  numbers('in', 'Sent/s', queue => queue.in, rate, 'wide'),
-  numbers('out', 'Done/s', queue => queue.out, rate, 'wide'),
+  numberColumn('ready', 'Ready', queue => queue.ready, count),
+  numberColumn('leased', 'Leased', queue => queue.leased, count, 'wide'),
+  numberColumn('delayed', 'Delayed', queue => queue.delayed, count, 'wide'),
+  numberColumn('dead', 'Dead', queue => queue.dead, count, 'dead'),
+  numberColumn('oldest', 'Oldest', queue => queue.ready ? parseMillis(queue.oldestAge) : 0, zeroAware(duration)),
+  numberColumn('in', 'Sent/s', queue => queue.in, rate, 'wide'),
+  numberColumn('out', 'Done/s', queue => queue.out, rate, 'wide'),
 ];
 
 export function queueTable(options) {
   let all = [];
-  let found = [];
+  let matches = [];
   const head = h('tr', {}, COLUMNS.map(column => {
     column.button = h('button', {type: 'button', onclick: () => sortBy(column)}, column.label);
-    column.head = h('th', {scope: 'col', class: column.look}, column.button);
+    column.head = h('th', {scope: 'col', class: column.className}, column.button);
     return column.head;
   }));
   const before = h('tr', {class: 'space', 'aria-hidden': 'true'}, h('td', {}));
   const after = h('tr', {class: 'space', 'aria-hidden': 'true'}, h('td', {}));
   const rows = h('tbody', {});
-  const table = h('table', {class: 'queues'}, h('caption', {class: 'unseen'}, 'Queues'),
+  const table = h('table', {class: 'queues'}, h('caption', {class: 'visually-hidden'}, 'Queues'),
     h('thead', {}, head), h('tbody', {}, before), rows, h('tbody', {}, after));
   const filter = h('input', {
     type: 'search', placeholder: 'Filter', 'aria-label': 'Filter queues by name', 'aria-keyshortcuts': '/',
@@ -43,45 +43,45 @@ export function queueTable(options) {
   const none = h('p', {class: 'none', hidden: true});
 
   function sortBy(column) {
-    const down = column.name !== 'name';
-    options.down = options.sort === column.name ? !options.down : down;
+    const descending = column.name !== 'name';
+    options.descending = options.sort === column.name ? !options.descending : descending;
     options.sort = column.name;
     options.changed();
     show();
   }
 
   function show() {
-    const wanted = options.filter.trim().toLowerCase();
-    const column = COLUMNS.find(each => each.name === options.sort) ?? COLUMNS[0];
-    found = all.filter(queue => queue.name.toLowerCase().includes(wanted));
-    found.sort((a, b) => {
+    const needle = options.filter.trim().toLowerCase();
+    const column = COLUMNS.find(candidate => candidate.name === options.sort) ?? COLUMNS[0];
+    matches = all.filter(queue => queue.name.toLowerCase().includes(needle));
+    matches.sort((a, b) => {
       const [x, y] = [column.value(a), column.value(b)];
       const order = x < y ? -1 : x > y ? 1 : 0;
-      return (options.down ? -order : order) || (a.name < b.name ? -1 : 1);
+      return (options.descending ? -order : order) || (a.name < b.name ? -1 : 1);
     });
-    for (const each of COLUMNS) {
-      set(each.head, 'aria-sort', each === column ? (options.down ? 'descending' : 'ascending') : null);
+    for (const other of COLUMNS) {
+      setAttr(other.head, 'aria-sort', other === column ? (options.descending ? 'descending' : 'ascending') : null);
     }
-    put(number, wanted ? `${count(found.length)} of ${count(all.length)}` : count(all.length));
-    none.hidden = found.length > 0 || all.length === 0;
-    put(none, `No queue has “${options.filter.trim()}” in its name.`);
-    set(table, 'aria-rowcount', found.length + 1);
+    setText(number, needle ? `${count(matches.length)} of ${count(all.length)}` : count(all.length));
+    none.hidden = matches.length > 0 || all.length === 0;
+    setText(none, `No queue name contains “${options.filter.trim()}”.`);
+    setAttr(table, 'aria-rowcount', matches.length + 1);
     draw();
   }
 
-  /** Draws the rows in sight, and some around them, so that the tab key always finds the next one. */
+  /** Renders the visible rows plus a margin, so that the Tab key always finds the next one. */
   function draw() {
     if (!table.isConnected) {
       return;
     }
     const height = Number.parseFloat(getComputedStyle(table).getPropertyValue('--row'));
     const top = before.getBoundingClientRect().top;
-    const first = Math.max(0, Math.min(found.length, Math.floor(-top / height)) - MARGIN);
-    const last = Math.min(found.length, first + Math.ceil(innerHeight / height) + 2 * MARGIN);
+    const first = Math.max(0, Math.min(matches.length, Math.floor(-top / height)) - MARGIN);
+    const last = Math.min(matches.length, first + Math.ceil(innerHeight / height) + 2 * MARGIN);
     before.firstChild.style.height = `${first * height}px`;
-    after.firstChild.style.height = `${(found.length - last) * height}px`;
-    each(rows, found.slice(first, last), queue => queue.name, makeRow, (row, queue) => {
-      set(row, 'aria-rowindex', found.indexOf(queue) + 2);
+    after.firstChild.style.height = `${(matches.length - last) * height}px`;
+    reconcile(rows, matches.slice(first, last), queue => queue.name, makeRow, (row, queue) => {
+      setAttr(row, 'aria-rowindex', matches.indexOf(queue) + 2);
       updateRow(row, queue);
     });
   }
@@ -108,18 +108,18 @@ function makeRow(queue) {
   const name = h('a', {href: `#/queues/${encodeURIComponent(queue.name)}`}, queue.name);
   const state = h('span', {class: 'tag'});
   return h('tr', {}, h('th', {scope: 'row'}, h('div', {}, name, state)),
-    COLUMNS.slice(1).map(column => h('td', {class: column.look})));
+    COLUMNS.slice(1).map(column => h('td', {class: column.className})));
 }
 
 function updateRow(row, queue) {
   const state = row.querySelector('.tag');
-  put(state, queue.full ? 'full' : queue.paused ? 'paused' : '');
-  set(state, 'class', queue.full ? 'tag grave' : 'tag');
+  setText(state, queue.full ? 'full' : queue.paused ? 'paused' : '');
+  setAttr(state, 'class', queue.full ? 'tag critical' : 'tag');
   COLUMNS.slice(1).forEach((column, i) => {
     const value = column.value(queue);
     const cell = row.cells[i + 1];
-    put(cell, column.text(value));
-    set(cell, 'data-zero', value === 0);
+    setText(cell, column.text(value));
+    setAttr(cell, 'data-zero', value === 0);
   });
-  set(row.querySelector('a'), 'title', counted(queue.ready + queue.leased + queue.delayed, 'message'));
+  setAttr(row.querySelector('a'), 'title', pluralize(queue.ready + queue.leased + queue.delayed, 'message'));
 }

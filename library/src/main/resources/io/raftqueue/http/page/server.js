@@ -1,52 +1,52 @@
-// Requests to the node that this page came from, and to no other.
+// Sends requests to the node that served this page.
 
 const TOKEN = 'token';
 
-export class Refused extends Error {
+export class HttpError extends Error {
   constructor(status, message) {
     super(message);
     this.status = status;
   }
 }
 
-/** Kept while the tab is open. Other sites cannot make the browser send it, as they could with its own log-in. */
+/** Kept while the tab is open. Unlike Basic credentials, other sites cannot make the browser send it. */
 export const login = {
   get token() {
     return sessionStorage.getItem(TOKEN);
   },
-  set token(given) {
-    if (given) {
-      sessionStorage.setItem(TOKEN, given);
+  set token(value) {
+    if (value) {
+      sessionStorage.setItem(TOKEN, value);
     } else {
       sessionStorage.removeItem(TOKEN);
     }
   },
 };
 
-/** The text of an answer. Throws Refused if the node refuses, and another error if it does not answer. */
-export async function ask(method, path, {body, headers = {}, within = 70_000} = {}) {
-  const sent = {'X-Requested-With': 'RaftQueue', ...headers};
+/** Returns the response body. Throws HttpError for an error status, and another error if there is no response. */
+export async function request(method, path, {body, headers = {}, timeout = 70_000} = {}) {
+  const allHeaders = {'X-Requested-With': 'RaftQueue', ...headers};
   if (login.token) {
-    sent.Authorization = `Bearer ${login.token}`;
+    allHeaders.Authorization = `Bearer ${login.token}`;
   }
-  const answer = await fetch(path, {
+  const response = await fetch(path, {
     method,
     body,
-    headers: sent,
+    headers: allHeaders,
     cache: 'no-store',
     credentials: 'omit',
-    signal: AbortSignal.timeout(within),
+    signal: AbortSignal.timeout(timeout),
   });
-  const text = await answer.text();
-  if (!answer.ok) {
-    throw new Refused(answer.status, reason(text) ?? `it answered ${answer.status}`);
+  const text = await response.text();
+  if (!response.ok) {
+    throw new HttpError(response.status, reason(text) ?? `HTTP status ${response.status}`);
   }
   return text;
 }
 
-function reason(problem) {
+function reason(json) {
   try {
-    const {title, detail} = JSON.parse(problem);
+    const {title, detail} = JSON.parse(json);
     return detail ?? title;
   } catch {
     return null;

@@ -1,26 +1,26 @@
-import {h, put} from './dom.js';
-import {say} from './dialogs.js';
-import {ask, queuePath} from './server.js';
+import {h, setText} from './dom.js';
+import {toast} from './dialogs.js';
+import {queuePath, request} from './server.js';
 
 const HINTS = {
-  maxMessages: 'With so many messages, sends are refused. 0 is no limit.',
-  maxBytes: 'The same for the bytes of all messages. 0 is no limit.',
-  maxDeliveries: 'After so many failures a message is set aside.',
-  lease: 'How long a worker has a message before others get it.',
-  retryDelay: 'How long a message waits after its first failure. It doubles each time.',
-  maxRetryDelay: 'It waits no longer than this.',
-  delay: 'How long each new message waits. 0 is not at all.',
-  timeToLive: 'How long a message may wait for a worker. 0 is for ever.',
-  keepExpired: 'Expired messages become dead letters, and are not dropped.',
-  deduplicationWindow: 'How long keys are remembered.',
-  paused: 'Nobody gets messages. Sends go on.',
+  maxMessages: 'Sends are rejected at this many messages. 0 means no limit.',
+  maxBytes: 'Sends are rejected at this many payload bytes. 0 means no limit.',
+  maxDeliveries: 'A message is dead-lettered after this many failed deliveries.',
+  lease: 'Visibility timeout: how long a worker holds a message before it is redelivered.',
+  retryDelay: 'Backoff after the first failure. It doubles with each further failure.',
+  maxRetryDelay: 'Upper limit of the backoff.',
+  delay: 'Delivery delay of new messages. 0 means none.',
+  timeToLive: 'How long a message may wait for a worker. 0 means forever.',
+  keepExpired: 'Expired messages are dead-lettered instead of dropped.',
+  deduplicationWindow: 'How long idempotency keys are remembered.',
+  paused: 'Stops deliveries. Sends still work.',
 };
 
-/** All settings of a queue. Only what was changed is sent. */
-export async function settingsForm(queue, admin, changed) {
-  let {settings} = JSON.parse(await ask('GET', queuePath(queue)));
+/** The settings form of a queue. Only changed settings are submitted. */
+export async function settingsForm(queue, admin, onChange) {
+  let {settings} = JSON.parse(await request('GET', queuePath(queue)));
   const inputs = {};
-  const complaint = h('p', {class: 'complaint', role: 'alert'});
+  const errorText = h('p', {class: 'error-text', role: 'alert'});
   const fields = Object.entries(settings).map(([name, value]) => {
     const input = typeof value === 'boolean'
       ? h('input', {type: 'checkbox', name, checked: value, disabled: !admin})
@@ -29,7 +29,7 @@ export async function settingsForm(queue, admin, changed) {
     return h('label', {class: 'field'}, h('span', {}, name), input, h('small', {}, HINTS[name] ?? ''));
   });
 
-  const given = name => {
+  const currentValue = name => {
     const input = inputs[name];
     if (input.type === 'checkbox') {
       return input.checked;
@@ -42,21 +42,21 @@ export async function settingsForm(queue, admin, changed) {
     class: 'settings',
     onsubmit: async event => {
       event.preventDefault();
-      put(complaint, '');
+      setText(errorText, '');
       const changes = Object.fromEntries(Object.keys(settings)
-        .filter(name => given(name) !== settings[name]).map(name => [name, given(name)]));
+        .filter(name => currentValue(name) !== settings[name]).map(name => [name, currentValue(name)]));
       try {
-        await ask('PUT', queuePath(queue), {body: JSON.stringify(changes)});
+        await request('PUT', queuePath(queue), {body: JSON.stringify(changes)});
         settings = {...settings, ...changes};
-        say(Object.keys(changes).length ? `Changed ${Object.keys(changes).join(', ')}.` : 'Nothing was changed.');
-        changed();
-      } catch (problem) {
-        put(complaint, problem.message);
+        toast(Object.keys(changes).length ? `Changed ${Object.keys(changes).join(', ')}.` : 'Nothing was changed.');
+        onChange();
+      } catch (error) {
+        setText(errorText, error.message);
       }
     },
   },
   h('div', {class: 'fields'}, fields),
-  complaint,
+  errorText,
   h('div', {class: 'buttons'}, admin ? h('button', {class: 'primary'}, 'Save')
-    : h('p', {class: 'quiet'}, 'To change them, a client needs the role admin.')));
+    : h('p', {class: 'muted'}, 'Changing settings requires the admin role.')));
 }

@@ -222,7 +222,7 @@ class ClientBehindBalancerTest {
                 RaftQueueClient.builder().to(balancer.address()).timeout(SOON).open()) {
             assertThatThrownBy(hasty::queues)
                     .isInstanceOf(NoLeaderException.class)
-                    .hasMessageNotContaining("no answer in time");
+                    .hasMessageNotContaining("no response in time");
         }
     }
 

@@ -36,7 +36,7 @@ class NodeClientTest {
                             .get(new HostPort("127.0.0.1", server.getLocalPort()), "/stats"))
                     .isInstanceOfSatisfying(
                             IOException.class,
-                            e -> assertThat(NodeClient.reason(e)).isEqualTo("no answer in time"));
+                            e -> assertThat(NodeClient.reason(e)).isEqualTo("no response in time"));
         }
     }
 }
