@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What goes in comes out, and what is wrong is refused rather than guessed. */
+/** Values survive a round trip, and invalid input is rejected rather than guessed at. */
 class CodecsTest {
     record Order(String id, int cents) {}
 
     record Meeting(String title, Instant at) {}
 
-    /** A bean of the old kind. */
+    /** A classic JavaBean. */
     public static final class Bean {
         private String name = "";
 

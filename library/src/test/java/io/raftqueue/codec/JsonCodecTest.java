@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Payloads of real programs: subclasses, generic types, times, long texts, and classes that cannot be read back. */
+/** Realistic payloads: subclasses, generic types, times, long strings, and classes that cannot be deserialized. */
 class JsonCodecTest {
     interface Event {
         String getId();
@@ -46,7 +46,7 @@ class JsonCodecTest {
         public int hours = 24;
     }
 
-    /** As Kotlin compiles a data class: Jackson does not know the names of the parameters. */
+    /** Like a compiled Kotlin data class: Jackson does not know the parameter names. */
     static final class DataClass {
         private final String id;
 
@@ -133,7 +133,7 @@ class JsonCodecTest {
         assertThat(json(JsonCodec.of(OnlySent.class), new OnlySent("A-1"))).isEqualTo("{\"id\":\"A-1\"}");
     }
 
-    /** Programs that sent a subclass before, with its extra properties dropped, go on working. */
+    /** Applications that relied on a subclass's extra properties being dropped keep working. */
     @Test
     void whereTheWholeCannotBeSentOrReadTheDeclaredTypeIsSent() throws Exception {
         JsonCodec<Order> strict = JsonCodec.of(Order.class, new ObjectMapper());

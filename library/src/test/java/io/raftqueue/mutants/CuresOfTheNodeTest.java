@@ -44,8 +44,8 @@ class CuresOfTheNodeTest {
                 "node.PutBackTest#whatNobodyWantsAnyMoreIsBackInItsOldPlace",
                 change(
                         "node/fetch/WaitingCallers",
-                        "handovers.putBack(messages, outside); // nobody",
-                        "messages.size(); // nobody")),
+                        "handovers.putBack(messages, outside); // no caller",
+                        "messages.size(); // no caller")),
         A_CANCELLED_FUTURE_GETS_ITS_MESSAGE(
                 "node.PutBackTest#whatNobodyWantsAnyMoreIsBackInItsOldPlace",
                 change("node/fetch/Caller", "leaving.run();", ""),

@@ -14,7 +14,7 @@ import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The kit for tests of programs, and what only a whole cluster shows. */
+/** Tests the test kit, and behaviour that needs a whole cluster. */
 @Timeout(120)
 class TestClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);

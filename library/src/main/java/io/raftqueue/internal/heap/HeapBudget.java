@@ -3,8 +3,8 @@ package io.raftqueue.internal.heap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What all nodes and HTTP servers of this JVM may use of its heap together: three quarters. The rest is for the JVM and
- * for the buffers that {@link MemoryLimits} lists outside the budget. Thread-safe.
+ * The heap budget shared by all nodes and HTTP servers in this JVM: three quarters of the heap. The rest is for the JVM
+ * and for the buffers that {@link MemoryLimits} lists outside the budget. Thread-safe.
  */
 public final class HeapBudget {
     private static final HeapBudget OF_THIS_PROCESS =
@@ -13,7 +13,9 @@ public final class HeapBudget {
     private final MemoryLimits limits;
     private final AtomicLong used = new AtomicLong();
 
-    /** @param heap its maximum size in bytes */
+    /**
+     * @param heap the maximum heap size in bytes
+     */
     public HeapBudget(long heap) {
         this.limits = new MemoryLimits(heap);
     }
@@ -31,12 +33,12 @@ public final class HeapBudget {
         return limits;
     }
 
-    /** How many bytes may still be used. Negative if there are too many already. */
+    /** Returns the remaining budget in bytes, which is negative if it is exceeded. */
     public long free() {
         return limits.budget() - used.get();
     }
 
-    /** A part of the budget for one user. */
+    /** Creates a share of the budget for one component. */
     public HeapShare share() {
         return new HeapShare(this);
     }

@@ -2,7 +2,7 @@ package io.raftqueue.internal.heap;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What one user has of a {@link HeapBudget}. Thread-safe. */
+/** One component's usage of a {@link HeapBudget}. Thread-safe. */
 public final class HeapShare implements AutoCloseable {
     private static final int LITTLE = 64;
 
@@ -24,14 +24,14 @@ public final class HeapShare implements AutoCloseable {
     }
 
     /**
-     * Adds bytes that are about to be used, if the budget has room for them.
+     * Reserves bytes if the budget allows it.
      *
-     * @return false if nothing was added
+     * @return false if nothing was reserved
      */
     public boolean take(long bytes) {
         add(bytes);
         long free = budget.free();
-        // A single request may be larger than the room that is left: it comes through when little else is under way.
+        // A single request may exceed the remaining budget if little else is in flight.
         boolean alone = used.get() - bytes <= budget.heap() / LITTLE;
         if (free >= 0 || (alone && free + bytes >= 0)) {
             return true;
@@ -40,12 +40,12 @@ public final class HeapShare implements AutoCloseable {
         return false;
     }
 
-    /** Adds bytes that are in use already, whatever the budget says; or gives some back, if the number is negative. */
+    /** Accounts for bytes that are already in use, regardless of the budget. A negative number releases bytes. */
     public void add(long bytes) {
         if (!closed) {
             used.addAndGet(bytes);
             budget.add(bytes);
-            if (closed) { // since a moment ago: nobody else would give these back
+            if (closed) { // closed concurrently, so nothing else would release these
                 giveBack();
             }
         }
@@ -55,7 +55,7 @@ public final class HeapShare implements AutoCloseable {
         budget.add(-used.getAndSet(0));
     }
 
-    /** Gives all back: the user has ended, and what it adds from now on does not count. */
+    /** Releases the whole share. Later additions are ignored. */
     @Override
     public void close() {
         closed = true;

@@ -33,7 +33,10 @@ public record MemoryLimits(long heap) {
 
     // Within the budget.
 
-    /** Tracked messages and keys, with the requests in flight. Above it, sends that add to them are refused. */
+    /**
+     * Tracked messages and idempotency keys, plus requests in flight. Above this limit, sends that add to them are
+     * rejected.
+     */
     public long stateForSends() {
         return heap / 2;
     }

@@ -1,6 +1,6 @@
 /**
- * How much of the heap is in use: by the state of the nodes of this JVM, and by what is under way on them. It only counts.
- * Who is about to use much asks {@code HeapShare} first, and refuses the request if there is no room.
+ * Heap accounting for the state and the in-flight work of the nodes in this JVM. This package only counts: code that is
+ * about to allocate a lot reserves it from its {@code HeapShare} first, and rejects the request if that fails.
  * {@code MemoryLimits} is the table of all limits.
  */
 @NullMarked

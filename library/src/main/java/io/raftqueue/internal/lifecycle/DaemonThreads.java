@@ -4,7 +4,7 @@ import java.util.concurrent.ThreadFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Threads that do not keep a program running that forgot to close its node. */
+/** Creates daemon threads, so that an unclosed node does not keep the JVM alive. */
 public final class DaemonThreads {
     private static final Logger LOG = LoggerFactory.getLogger(DaemonThreads.class);
 
@@ -19,8 +19,8 @@ public final class DaemonThreads {
     }
 
     /**
-     * A task for a timer that repeats it. Without this, one failure, such as a lack of memory, would be its last run, and
-     * nobody would know. Of failures in a row, the first is logged.
+     * Wraps a periodic task so that it survives failures. Otherwise a single one, such as an OutOfMemoryError, would
+     * silently cancel the schedule. Only the first of consecutive failures is logged.
      */
     public static Runnable repeatable(Runnable task) {
         return new Runnable() {

@@ -38,7 +38,7 @@ public final class Lifecycle {
         return closing.get();
     }
 
-    /** Refuses new calls with this exception, which replaces an earlier one. */
+    /** Rejects new calls with this exception, which replaces an earlier one. */
     public void stop(Supplier<RuntimeException> why) {
         refusal = why;
     }
@@ -52,7 +52,7 @@ public final class Lifecycle {
         return refusal;
     }
 
-    /** Throws the exception for new calls if they are refused. */
+    /** Throws the exception for new calls if they are rejected. */
     public void checkRunning() {
         Supplier<RuntimeException> why = refusal;
         if (why != null) {

@@ -29,25 +29,22 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     private final Leases<T> leases;
     final FetchedMessage taken;
     final FetchedMessage.Lease lease;
-    /** The {@link System#nanoTime()} until which its lease surely lasts. */
+    /** The {@link System#nanoTime()} until which the lease is guaranteed to last. */
     volatile long ends;
 
-    /** Whether its worker has settled it. */
+    /** Whether the consumer has settled it. */
     volatile boolean settled;
 
-    /** The last attempt to settle it by this object, unless that is an ack with sends. */
+    /** The last attempt to settle it through this object, excluding an ack with sends. */
     volatile @Nullable Attempt<T> ending;
 
-    /** Whether its batch tried to settle it, and does not know whether that worked. */
+    /** Whether its batch attempted to settle it and the outcome is unknown. */
     volatile boolean tried;
 
-    /** Whether its payload was asked for. */
+    /** Whether the payload has been accessed. */
     volatile boolean begun;
 
-    /**
-     * Whether it is known that this delivery was settled, or that the message was delivered again or removed: then no
-     * command for this delivery has any effect.
-     */
+    /** Whether this delivery is known to be settled or stale, so that no further command for it has any effect. */
     volatile boolean ended;
 
     @GuardedBy("this")
@@ -90,7 +87,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
         return ending;
     }
 
-    /** As the state identifies it. */
+    /** Returns the identifier of this delivery in the state machine. */
     DeliveryCommand.Delivery named() {
         return new DeliveryCommand.Delivery(taken.id(), lease.entry());
     }
@@ -136,7 +133,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
         leases.tellIfDead(this, how);
     }
 
-    /** Fails with a {@link StaleDeliveryException} when nothing was done. Completed on the replica's threads. */
+    /** Fails with a {@link StaleDeliveryException} if the delivery is stale. Completes on the backend's threads. */
     CompletableFuture<@Nullable Void> settleAsync(Settlement how) {
         return Calls.offEngine(
                 leases.settleOwn(List.of(this), how),
@@ -149,7 +146,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
                 Runnable::run);
     }
 
-    /** It is being settled. A close that follows must not undo what may have been done. */
+    /** Records a settlement in flight, so that a later close does not undo it. */
     void settling(Attempt<T> by) {
         if (by.how().kind() != Settlement.Kind.EXTEND) {
             settled = true;
@@ -158,7 +155,9 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
         }
     }
 
-    /** @param since when it was submitted, in {@link System#nanoTime()} */
+    /**
+     * @param submittedAt the {@link System#nanoTime()} at which the settlement was submitted
+     */
     void wasSettled(Settlement how, boolean stale, long since) {
         boolean extended = how.kind() == Settlement.Kind.EXTEND;
         if (stale || !extended) {
@@ -176,7 +175,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     @Override
     public List<Long> ack(Consumer<Sends> sends) {
         return Calls.await(leases.ack(taken.queueUid(), named(), sends).thenApply(ids -> {
-            settled = true; // not before: if a queue is full, the lease goes on
+            settled = true; // only on success: if a queue is full, the lease continues
             ended = true;
             return ids;
         }));

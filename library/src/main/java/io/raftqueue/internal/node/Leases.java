@@ -101,7 +101,7 @@ final class Leases<T> implements WorkSource<T> {
         return deliveries.stream().map(each -> (LeasedMessage<T>) each).toList();
     }
 
-    /** The messages that one caller leased. */
+    /** Wraps the messages that one caller leased. */
     Deliveries<T> deliveries(List<FetchedMessage> taken) {
         return new Batch(
                 taken.stream().map(each -> new LeasedMessage<>(this, each)).toList());
@@ -113,8 +113,8 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     /**
-     * Settles deliveries in one step: they are from the same life of the queue. Completed on the replica's threads, with the
-     * stale ones, for which nothing was done.
+     * Atomically settles deliveries that have the same queue uid. Completes on the backend's threads with the stale
+     * deliveries, which were skipped.
      */
     CompletableFuture<List<LeasedDelivery<T>>> settleOwn(List<LeasedMessage<T>> together, Settlement how) {
         long begun = System.nanoTime();
@@ -146,17 +146,17 @@ final class Leases<T> implements WorkSource<T> {
         if (how.error() == null) {
             return answer;
         }
-        // The disk may have no room for the error's text, while the failure itself still counts.
+        // If there is no disk space for the error text, record the failure without it.
         return answer.exceptionallyCompose(failure -> Causes.unwrapped(failure) instanceof StorageFullException
                 ? queue.submit(command(queueUid, deliveries, new Settlement(how.kind(), how.time(), null)), place)
                 : CompletableFuture.failedFuture(failure));
     }
 
-    /** The positions of the stale ones among {@code deliveries} that were settled together. */
+    /** Returns the positions of the stale deliveries in a batch of the given size. */
     static List<Integer> stale(Result result, int deliveries) {
         return result instanceof Result.Settled settled
                 ? settled.stale()
-                : IntStream.range(0, deliveries).boxed().toList(); // there is no such queue any more
+                : IntStream.range(0, deliveries).boxed().toList(); // the queue no longer exists
     }
 
     private Command command(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement how) {
@@ -194,7 +194,7 @@ final class Leases<T> implements WorkSource<T> {
         return new DeliveryCommand.Nack(queue.name(), queueUid, deliveries, ending, delayMillis, text);
     }
 
-    /** Logs that a message is a dead letter since its worker settled it, with the reason. */
+    /** Logs the reason if this settlement dead-lettered the message. */
     void tellIfDead(LeasedMessage<T> message, Settlement how) {
         boolean rejected = how.kind() == Settlement.Kind.REJECT;
         int count = message.deliveryCount();
@@ -234,7 +234,7 @@ final class Leases<T> implements WorkSource<T> {
                             each.ends = Math.max(each.ends, begun + leaseNanos);
                         } else if (!each.ended) {
                             each.ended = true;
-                            if (!each.settled) { // else its handler has just settled it
+                            if (!each.settled) { // otherwise its handler has just settled it
                                 LOG.warn(
                                         "the lease of {} ended while it is being handled: it may be handled twice",
                                         each);
@@ -245,8 +245,8 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     /**
-     * Runs {@code then}, which reads receipts. A member that has just started may not know their secret yet: it catches
-     * up first, or it would refuse valid ones.
+     * Runs an action that parses receipts. A member that has just started may not know the receipt secret yet, so it
+     * catches up first rather than reject valid receipts.
      */
     private <V> CompletableFuture<V> reading(Supplier<CompletableFuture<V>> then) {
         return node.backend.secret() != 0
@@ -256,7 +256,7 @@ final class Leases<T> implements WorkSource<T> {
                         .thenComposeAsync(upToDate -> then.get(), node.threads);
     }
 
-    /** Settles deliveries by their receipts, and returns those of the stale ones. */
+    /** Settles deliveries by receipt, and returns the stale receipts. */
     CompletableFuture<List<String>> settle(Collection<String> receipts, Settlement how) {
         return reading(() -> settleRead(receipts, how));
     }
@@ -290,7 +290,7 @@ final class Leases<T> implements WorkSource<T> {
         });
     }
 
-    /** Acknowledges a delivery and sends, in one step. */
+    /** Atomically acknowledges a delivery and sends messages. */
     CompletableFuture<List<Long>> ack(long queueUid, DeliveryCommand.Delivery delivery, Consumer<Sends> sends) {
         var gathered = new SendsWithAck(node);
         sends.accept(gathered);
@@ -372,7 +372,9 @@ final class Leases<T> implements WorkSource<T> {
 
         @Override
         public void close() {
-            boolean anyBegun = leased.stream().anyMatch(each -> each.begun); // else it would lease them at once again
+            boolean anyBegun = leased.stream()
+                    .anyMatch(each ->
+                            each.begun); // releasing them all would let the caller lease them again in a tight loop
             List<LeasedMessage<T>> open =
                     leased.stream().filter(each -> !each.settled).toList();
             try {

@@ -19,15 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes events from the replica's threads to the listeners, in order. Each listener has its own thread, so one that
- * blocks does not delay the others. An event that only says that something changed is not told again while it waits to
- * be told, so that a slow listener has few of them before it.
+ * Dispatches events from the backend's threads to the listeners, in order. Each listener has its own thread, so a
+ * blocked listener does not delay the others. Pure change notifications are coalesced, which bounds the backlog of a
+ * slow listener.
  */
 final class ListenerRelay implements NodeListener {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerRelay.class);
     private static final long SAME_QUEUE_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** @param waiting the events that are told once, however often they happen before the listener hears of them */
+    /**
+     * @param pending the keys of coalesced events that are queued for this listener
+     */
     private record Told(NodeListener listener, ThreadPoolExecutor thread, Set<String> waiting) {}
 
     private final List<Told> listeners = new CopyOnWriteArrayList<>();
@@ -35,7 +37,7 @@ final class ListenerRelay implements NodeListener {
     private final Consumer<Throwable> whenFailed;
     private final ConcurrentMap<String, Long> toldFull = new ConcurrentHashMap<>();
 
-    /** Calls {@code whenFailed}, on the replica's thread, before any listener hears of a failure. */
+    /** Calls {@code whenFailed} on the backend's thread before any listener is notified of a failure. */
     ListenerRelay(List<NodeListener> listeners, ThreadFactory threads, Consumer<Throwable> whenFailed) {
         this.threads = threads;
         this.whenFailed = whenFailed;
@@ -44,7 +46,7 @@ final class ListenerRelay implements NodeListener {
 
     void add(NodeListener listener) {
         var thread = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
-        // Not with the first event: if no thread could be created then, the replica's own thread would end.
+        // Start the thread now. If creating it failed on the first event, that would kill the backend's thread.
         thread.prestartCoreThread();
         listeners.add(new Told(listener, thread, ConcurrentHashMap.newKeySet()));
     }
@@ -59,17 +61,19 @@ final class ListenerRelay implements NodeListener {
         }
     }
 
-    /** Earlier events still reach the listeners. */
+    /** Events that are already queued are still delivered. */
     void close() {
         listeners.forEach(told -> told.thread().shutdown());
     }
 
-    /** @param once names the event if what matters of it is only that it happened */
+    /**
+     * @param key identifies the event for coalescing
+     */
     private void tellOnce(String once, Consumer<NodeListener> event) {
         for (Told told : listeners) {
             if (told.waiting().add(once)) {
                 tell(told, listener -> {
-                    told.waiting().remove(once); // first: the listener may miss what happens from now on
+                    told.waiting().remove(once); // first, so that a change during the callback is reported again
                     event.accept(listener);
                 });
             }
@@ -119,7 +123,8 @@ final class ListenerRelay implements NodeListener {
         long now = System.nanoTime();
         Long last = toldFull.get(queue);
         if (last == null || now - last >= SAME_QUEUE_AGAIN_NANOS) {
-            toldFull.values().removeIf(told -> now - told >= SAME_QUEUE_AGAIN_NANOS); // queues come and go
+            toldFull.values()
+                    .removeIf(told -> now - told >= SAME_QUEUE_AGAIN_NANOS); // do not leak entries for deleted queues
             toldFull.put(queue, now);
             tellOnce("full " + queue, listener -> listener.queueFull(queue));
         }

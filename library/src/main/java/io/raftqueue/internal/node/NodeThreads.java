@@ -10,11 +10,11 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of one node outside its replica; all are daemons. As an {@link Executor} it runs the callbacks of users'
- * futures, which may wait: see {@link CallbackThreads}.
+ * A node's daemon threads, apart from those of its backend. As an {@link Executor} it runs the callbacks of users'
+ * futures, which may block; see {@link CallbackThreads}.
  */
 final class NodeThreads implements Executor, AutoCloseable {
-    /** Disks answer several readers at once. */
+    /** Disks can serve several reads in parallel. */
     private static final int READERS = 4;
 
     private final String name;
@@ -26,12 +26,12 @@ final class NodeThreads implements Executor, AutoCloseable {
         this.name = "raftqueue-" + (id.isEmpty() ? "node" : id);
         this.readers = new ThreadPoolExecutor(
                 READERS, READERS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named("reader"));
-        readers.prestartAllCoreThreads(); // later there may be no memory for a thread, and messages on their way
-        // After closing it drops its tasks: callers that waited have failed, and new ones are refused.
+        readers.prestartAllCoreThreads(); // creating a thread later could fail with messages in flight
+        // Discards tasks after shutdown: waiting callers have already failed, and new ones are rejected.
         this.timer = new ScheduledThreadPoolExecutor(1, named("timer"), new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        timer.prestartCoreThread(); // as the readers: each callback needs it
+        timer.prestartCoreThread(); // like the readers, because every callback needs it
         this.callbacks = new CallbackThreads(name + "-completions", timer);
     }
 
@@ -39,13 +39,13 @@ final class NodeThreads implements Executor, AutoCloseable {
         return DaemonThreads.named(name + "-" + role);
     }
 
-    /** Threads that read bodies and never run users' code. */
+    /** Returns the threads that read message bodies and never run user code. */
     Executor readers() {
         return task -> {
             try {
                 readers.execute(task);
             } catch (RejectedExecutionException e) {
-                named("last-words").newThread(task).start(); // closed: its caller must hear of it all the same
+                named("last-words").newThread(task).start(); // closed, but the caller must still get a result
             }
         };
     }
@@ -58,6 +58,6 @@ final class NodeThreads implements Executor, AutoCloseable {
     @Override
     public void close() {
         readers.shutdown();
-        callbacks.shutdown(); // and then the timer
+        callbacks.shutdown(); // also stops the timer
     }
 }

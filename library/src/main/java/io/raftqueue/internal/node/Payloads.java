@@ -35,12 +35,14 @@ final class Payloads<T> {
         return encode(payload, options, 0);
     }
 
-    /** What a refusal calls a message of a batch, from 1 on, or the only one, which has the number 0. */
+    /** Names a message in an error: by its 1-based number in a batch, or as {@code only} if the number is 0. */
     static String which(int number, String only) {
         return number == 0 ? only : "message " + number + " of the batch";
     }
 
-    /** @param number see {@link #which} */
+    /**
+     * @param number see {@link #describe}
+     */
     MessageBody encode(T payload, SendOptions options, int number) {
         Objects.requireNonNull(payload, "payload");
         EncodedPayload encoded;
@@ -91,12 +93,15 @@ final class Payloads<T> {
         }
     }
 
-    /** Decodes a message. If that fails, the exception has the message; {@code where} says where else it is. */
+    /**
+     * Decodes a message. On failure the exception contains the message, and {@code where} describes where else it
+     * exists.
+     */
     T decode(EncodedMessage message, String where) {
         try {
             return Objects.requireNonNull(codec.decode(message), "the codec gave null");
         } catch (Throwable e) {
-            // Whatever was thrown: a removed message exists only here.
+            // Catch everything, because this is the only copy of a removed message.
             keepInterrupt(e);
             throw new CodecException(
                     "message " + message.id() + " of queue " + queue + " (" + message.contentType() + ", "
@@ -109,7 +114,9 @@ final class Payloads<T> {
         }
     }
 
-    /** Who throws an InterruptedException has cleared the flag, and the caller does not see that exception. */
+    /**
+     * Restores the interrupt flag, which the thrower cleared, because the caller does not see the InterruptedException.
+     */
     private static void keepInterrupt(Throwable failure) {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();

@@ -23,37 +23,39 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JDK's view of a replicated queue.
+ * A {@link BlockingQueue} view of a replicated queue.
  *
  * <table>
- * <caption>What is supported</caption>
- * <tr><th>Method</th><th>What it does here</th></tr>
- * <tr><td>{@code add}, {@code offer}</td><td>sends; when the queue is full, {@code add} throws
- *     {@link IllegalStateException} and {@code offer} answers false</td></tr>
- * <tr><td>{@code put}, {@code offer(e, time)}</td><td>waits while the queue is full or no leader is known, then sends;
- *     an interrupt ends the wait, not the sending</td></tr>
- * <tr><td>{@code addAll}</td><td>sends all or none, as one atomic batch; when the queue is full it throws
- *     {@link IllegalStateException}</td></tr>
- * <tr><td>{@code poll}, {@code poll(time)}, {@code take}, {@code remove()}</td><td>removes the head: at most once</td></tr>
- * <tr><td>{@code peek}, {@code element}</td><td>the head, not removed</td></tr>
- * <tr><td>{@code drainTo}</td><td>removes what is there at the call, in batches; what the collection refuses is put
- *     back</td></tr>
- * <tr><td>{@code size}, {@code isEmpty}</td><td>count what {@code poll} could remove, in the whole cluster, at a moment
- *     during the call; at most {@code Integer.MAX_VALUE}. What a worker has, and the rest of its group, is not here, and
- *     neither is a paused queue</td></tr>
- * <tr><td>{@code remainingCapacity}</td><td>by the figures of this member; {@code Integer.MAX_VALUE} without a
- *     limit</td></tr>
- * <tr><td>{@code clear}</td><td>removes every waiting message, atomically</td></tr>
- * <tr><td>{@code iterator}, {@code stream}, {@code forEach}, {@code contains}, {@code containsAll}, {@code toArray}</td><td>read the messages that waited at the start and still do when their turn comes; slow on a
- *     long queue</td></tr>
+ * <caption>Supported operations</caption>
+ * <tr><th>Method</th><th>Behaviour</th></tr>
+ * <tr><td>{@code add}, {@code offer}</td><td>send a message; if the queue is full, {@code add} throws
+ * {@link IllegalStateException} and {@code offer} returns false</td></tr>
+ * <tr><td>{@code put}, {@code offer(e, time)}</td><td>wait while the queue is full or no leader is known, then send; an
+ * interrupt stops the wait, but not a send in flight</td></tr>
+ * <tr><td>{@code addAll}</td><td>sends one atomic batch; throws {@link IllegalStateException} if the queue is
+ * full</td></tr>
+ * <tr><td>{@code poll}, {@code poll(time)}, {@code take}, {@code remove()}</td><td>remove the head (at-most-once
+ * delivery)</td></tr>
+ * <tr><td>{@code peek}, {@code element}</td><td>return the head without removing it</td></tr>
+ * <tr><td>{@code drainTo}</td><td>removes the messages present at the time of the call, in batches; messages that the
+ * collection rejects are returned to the queue</td></tr>
+ * <tr><td>{@code size}, {@code isEmpty}</td><td>count the messages that {@code poll} could remove (a linearizable
+ * read), up to {@code Integer.MAX_VALUE}. Leased messages, messages blocked by their group and those of a paused queue
+ * are not counted</td></tr>
+ * <tr><td>{@code remainingCapacity}</td><td>based on this member's stats; {@code Integer.MAX_VALUE} if there is no
+ * limit</td></tr>
+ * <tr><td>{@code clear}</td><td>atomically removes all waiting messages</td></tr>
+ * <tr><td>{@code iterator}, {@code stream}, {@code forEach}, {@code contains}, {@code containsAll},
+ * {@code toArray}</td><td>weakly consistent: read the messages that were waiting at the start and have not been removed
+ * since; slow on a long queue</td></tr>
  * <tr><td>{@code remove(Object)}, {@code removeAll}, {@code retainAll}, {@code removeIf},
- *     {@code iterator().remove}</td><td>{@link UnsupportedOperationException}: a replicated FIFO is left at its head
- *     only</td></tr>
+ * {@code iterator().remove}</td><td>throw {@link UnsupportedOperationException}: messages can be removed only from the
+ * head</td></tr>
  * <tr><td>{@code equals}, {@code hashCode}</td><td>identity</td></tr>
- * <tr><td>{@code toString}</td><td>names the queue, reads nothing</td></tr>
+ * <tr><td>{@code toString}</td><td>names the queue without reading it</td></tr>
  * </table>
  *
- * <p>Beyond the JDK's exceptions, every method that reaches the cluster may throw a
+ * <p>In addition to the JDK's exceptions, every method that contacts the cluster may throw a
  * {@link io.raftqueue.RaftQueueException}.
  *
  * @param <T> the payload type
@@ -63,7 +65,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
 
     private static final int UNKNOWN = -1;
 
-    /** Up to this many messages are drained without asking for the size of the queue. */
+    /** Up to this many messages are drained without first querying the queue size. */
     private static final int ONE_TAKE = 100;
 
     private final ReplicatedQueue<T> queue;
@@ -125,7 +127,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
             if (bytes == UNKNOWN && node.settings(queue.name()).maxBytes() > 0) {
                 bytes = queue.bytesOf(element);
             }
-            // The first try does not wait for its turn: most queues have room.
+            // The first attempt skips the lock, because most queues have capacity.
             if (mayBeSent(bytes) && (waited ? offerInTurn(element, bytes) : offer(element))) {
                 return true;
             }
@@ -146,8 +148,8 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
     }
 
     /**
-     * Sends if there is still room when its turn comes. Even a refused send is written to the logs of all members. So
-     * only one waiting caller of this node tries at a time, and only while the figures show room.
+     * Sends if there is still capacity once the sender lock is held. Even a rejected send is written to every member's
+     * log, so only one blocked caller per node tries at a time, and only while the stats show free capacity.
      */
     private boolean offerInTurn(T element, int bytes) throws InterruptedException {
         Lock turn = node.turnOfSenders(queue.name());
@@ -225,7 +227,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
                 messages = queue.takeNow(most - drained);
             } catch (RaftQueueException e) {
                 if (drained > 0 && e.retry() == RaftQueueException.Retry.NOT_APPLIED) {
-                    return drained; // not the first step: that nothing was applied would be wrong
+                    return drained; // earlier batches were removed, so a "not applied" exception would be wrong
                 }
                 throw e;
             }
@@ -272,7 +274,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
         };
     }
 
-    /** The size is unknown, because others send and take meanwhile. */
+    /** The size is unknown, because the queue is modified concurrently. */
     @Override
     public Spliterator<T> spliterator() {
         return Spliterators.spliteratorUnknownSize(

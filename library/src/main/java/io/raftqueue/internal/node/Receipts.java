@@ -12,8 +12,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads receipts, which identify deliveries for people and other processes. A receipt has what the state
- * needs to find the delivery, and a code that only members can make, so that nobody can guess it. It is URL-safe text:
+ * Encodes and parses receipts, which identify deliveries outside this process. A receipt holds the delivery's
+ * identifier and a MAC that only members can compute, so it cannot be guessed. It is URL-safe text:
  *
  * <pre>version 1 byte, queue uid, id, entry 8 bytes each, the first 9 bytes of an HMAC-SHA-256 over them</pre>
  */
@@ -28,7 +28,9 @@ final class Receipts {
 
     private final LongSupplier secret;
 
-    /** @param secret that all members share; 0 until something was leased */
+    /**
+     * @param secret supplies the secret shared by all members, which is 0 until the first lease
+     */
     Receipts(LongSupplier secret) {
         this.secret = secret;
     }
@@ -43,7 +45,9 @@ final class Receipts {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
     }
 
-    /** @throws IllegalArgumentException when no member of this cluster made the receipt */
+    /**
+     * @throws IllegalArgumentException if the receipt was not issued by this cluster
+     */
     Named read(String receipt) {
         byte[] bytes;
         try {

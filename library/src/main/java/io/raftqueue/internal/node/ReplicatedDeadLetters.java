@@ -60,9 +60,10 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     }
 
     /**
-     * Changes the next ones. If that fails, the exception must not say that nothing was changed.
+     * Processes the next batch. If it fails after an earlier batch succeeded, the exception must not claim that nothing
+     * was applied.
      *
-     * @param before how many were changed by this call already
+     * @param before the number of messages that this call has already processed
      */
     private <N extends Number> N next(long before, String what, Supplier<N> command) {
         try {
@@ -100,7 +101,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         return result instanceof Result.Deleted deleted && deleted.existed();
     }
 
-    /** Does not decode the message: perhaps it is a dead letter because nobody can. */
+    /** Does not decode the message, because it may have been dead-lettered for being undecodable. */
     private boolean isDead(long id) {
         List<StoredMessage> first = Calls.await(node.backend.messages(queue.name(), Inspection.stored(DEAD), id, 1))
                 .messages();

@@ -65,7 +65,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The API's node over a {@link QueueBackend}: queue handles, their callers, listeners, and threads for users' futures. */
+/**
+ * Implements {@link RaftNode} on a {@link QueueBackend}. Owns the queue handles, waiting callers, listeners and
+ * callback threads.
+ */
 public final class ReplicatedNode implements RaftNode, NodeInternals {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -81,13 +84,13 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     private final HeapShare taken;
     final LocalConsumers consumers;
 
-    /** Completes with the consumers. The replica may fail before they exist, on its own thread. */
+    /** Completes once the consumers are created. The backend may fail before that, on its own thread. */
     private final CompletableFuture<LocalConsumers> started = new CompletableFuture<>();
 
     final Receipts receipts;
     final Traces traces = new Traces(this::stateDecides);
 
-    /** What this node does for programs that are no members; null before one asks. */
+    /** Serves remote clients. Created on the first client request. */
     @GuardedBy("this")
     private @Nullable ClientService clientService;
 
@@ -96,9 +99,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     private final List<Runnable> whenClosed = new CopyOnWriteArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();
 
-    /**
-     * Callers that wait for room in a queue try one after the other. Queues share these locks, held for one send each.
-     */
+    /** Striped locks that serialize callers blocked on a full queue. Each is held for one send. */
     private final List<Lock> turnsOfSenders =
             Stream.<Lock>generate(() -> new ReentrantLock(true)).limit(16).toList();
 
@@ -130,9 +131,9 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     /**
-     * The same API over another replica, as that of a client.
+     * Starts a node on a different backend, such as that of a client.
      *
-     * @param opener makes the replica
+     * @param opener creates the backend
      */
     public static ReplicatedNode over(NodeOptions options, Function<NodeOptions, QueueBackend> opener) {
         return start(options, opener, memoryForTaken());
@@ -148,20 +149,20 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     /**
-     * Starts a node over another replica: for tests of this package.
+     * Starts a node on a different backend. For tests.
      *
-     * @param memoryForTaken the most bytes of taken messages that have not reached their callers yet
+     * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
      */
     static ReplicatedNode start(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long memoryForTaken) {
         return new ReplicatedNode(options, opener, memoryForTaken);
     }
 
-    /** A handle on a queue that closes {@code node} when it is closed. */
+    /** Returns a queue handle that closes {@code node} when it is closed. */
     public static <T> RaftQueue<T> owningQueue(RaftNode node, String name, PayloadCodec<T> codec) {
         return ((ReplicatedNode) node).queue(name, codec, node::close);
     }
 
-    /** Carries traces by {@code tracing}. Call this before the node has queues and workers. */
+    /** Enables trace propagation. Must be called before any queue or worker is created. */
     public void tracing(Tracing tracing) {
         traces.carry(tracing);
     }
@@ -262,7 +263,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         return offEngine(configure(name, change, Calls.nanos(deadline)));
     }
 
-    /** Changes those settings that {@code change} changes, for the whole cluster. */
+    /** Applies the settings that {@code change} modifies to the whole cluster. */
     CompletableFuture<Void> configure(String name, UnaryOperator<QueueSettings> change, long timeoutNanos) {
         return new SettingsChange(this, name, change, timeoutNanos).submit();
     }
@@ -316,8 +317,8 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     /**
-     * Asks the member at this Raft address to add this node, once; see {@link #status} for what came of it. With
-     * certificates, that needs no token: the name in its own certificate is enough.
+     * Sends one join request for this node to the member at this Raft address; {@link #status} shows the outcome. With
+     * TLS no token is needed, because the name in the node's certificate authenticates it.
      */
     public void askToJoin(String raftAddress) {
         member().askToJoin(raftAddress);
@@ -354,7 +355,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         return offEngine(member().snapshot());
     }
 
-    /** A node that lags would have an old snapshot: so it catches up first, and then writes one. */
+    /** Catches up before taking the snapshot, because a lagging node would back up stale data. */
     @Override
     public void backup(OutputStream to) throws IOException, InterruptedException {
         checkRunning();
@@ -370,7 +371,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         while (true) {
             RaftQueueException failure = null;
             try {
-                // A node that seems ready has time to confirm it, also at the end.
+                // A node that appears ready gets time to confirm it, even past the deadline.
                 long end = System.nanoTime() + (status().ready() ? CONFIRM_NANOS : 0);
                 Calls.awaitInterruptibly(backend.readBarrier(end - deadline > 0 ? end : deadline));
             } catch (NodeFailedException | ClosedException | NotAllowedException e) {
@@ -417,7 +418,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         close(true);
     }
 
-    /** As {@link #close()}, but the replica stops as in a crash. For tests. */
+    /** Like {@link #close()}, but the backend stops as in a crash. For tests. */
     public void crash() {
         close(false);
     }
@@ -473,7 +474,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         lifecycle.checkRunning();
     }
 
-    /** Starts a worker, which ends when its handle is closed. */
+    /** Starts a worker that stops when its handle is closed. */
     <T> Worker subscribe(Handle handle, WorkSource<T> source, WorkerOptions options, Work<T> work) {
         return workers.start(
                 source,
@@ -502,14 +503,16 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     /**
-     * Whether the state checks settings, sends and deletions itself. While there is a member of an older release, this node looks
-     * before it submits, and something may change in between.
+     * Returns whether the state machine validates settings, sends and deletions itself. While a member runs an older
+     * release, this node validates before submitting, which can race with other commands.
      */
     boolean stateDecides() {
         return backend.formatLevel() >= CommandCodec.THIRD_LEVEL;
     }
 
-    /** @param number see {@link Payloads#which} */
+    /**
+     * @param number see {@link Payloads#describe}
+     */
     IllegalArgumentException expiresFirst(String queue, int number) {
         QueueSettings usual = settings(queue);
         return new IllegalArgumentException("nothing was sent to queue " + queue
@@ -520,7 +523,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 + " delay");
     }
 
-    /** The exception for a command that the state refused. */
+    /** Returns the exception for a command that the state machine rejected. */
     RaftQueueException refusal(String queue, Result result) {
         if (!(result instanceof Result.Refused refused)) {
             throw new IllegalStateException("queue " + queue + " answered something else: " + result);

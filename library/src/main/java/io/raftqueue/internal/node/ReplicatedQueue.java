@@ -60,8 +60,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A queue over the node's replica: encodes and decodes in the caller's thread (or on the node's executor, for futures),
- * turns calls into commands and results into answers. Callers that wait for messages are in {@link io.raftqueue.internal.node.fetch.LocalConsumers}.
+ * Implements {@link RaftQueue} on the node's backend. Translates calls into commands and results into return values.
+ * Payloads are encoded and decoded on the caller's thread, or on the node's executor for futures. Callers that wait for
+ * messages are managed by {@link io.raftqueue.internal.node.fetch.LocalConsumers}.
  *
  * @param <T> the payload type
  */
@@ -80,7 +81,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     final Leases<T> leases;
     final LimitedWarnings undecodable = new LimitedWarnings(1, LOG::warn);
 
-    /** Numbers the commands of this handle, if a client gave a number; else leaves them as they are. */
+    /** Tags this handle's commands with the client's session and request number, if it supplied them. */
     private final Supplier<UnaryOperator<Command>> numbering;
 
     ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, Duration timeout, Handle handle) {
@@ -145,11 +146,11 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return async(() -> submitSendAll(payloads, payload -> SendOptions.none()), this::ids);
     }
 
-    /** A call that is refused before it is submitted fails its future, too. */
+    /** Reports a rejection before submission through the future as well. */
     private <R> CompletableFuture<R> async(Supplier<CompletableFuture<Result>> call, Function<Result, R> answer) {
         return async(() -> {
             CompletableFuture<Result> result = call.get();
-            // Who hears of a failure may write it to the log, and so wait.
+            // A failure callback may log, and therefore block.
             Executor where = task -> (result.isCompletedExceptionally() ? node.threads : answers).execute(task);
             return Calls.offEngine(result, answer, where);
         });
@@ -189,7 +190,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return new SendingCommand.Sending(body, delay, timeToLive);
     }
 
-    /** The ids of the messages that were sent. */
+    /** Returns the ids of the sent messages. */
     private List<Long> ids(Result result) {
         if (result instanceof Result.Sent sent) {
             return LongStream.range(sent.firstId(), sent.firstId() + sent.count())
@@ -230,7 +231,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                 : submit(all.to(name));
     }
 
-    /** A message for this queue that is sent with an ack elsewhere. */
+    /** Encodes a message for this queue that is sent atomically with an ack. */
     SendingCommand.To to(T payload, SendOptions options) {
         if (options.key() != null) {
             throw new IllegalArgumentException(
@@ -251,7 +252,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return submit(command, nextPlace());
     }
 
-    /** Of the commands that are submitted with one place in a numbered request, the state applies only the first. */
+    /**
+     * Allocates the next position in a numbered request. The state machine applies only the first command submitted
+     * with a given position.
+     */
     UnaryOperator<Command> nextPlace() {
         return numbering.get();
     }
@@ -262,7 +266,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return numbered == command ? answer : answer.thenApply(this::ofRequest);
     }
 
-    /** The answer to a command with a number. Throws the refusals that its client must be able to tell from others. */
+    /**
+     * Returns the result of a numbered command, or throws for rejections that its client must be able to distinguish.
+     */
     private Result ofRequest(Result result) {
         if (!(result instanceof Result.Refused refused)) {
             return result;
@@ -281,7 +287,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             case LEASED ->
                 throw new RefusedRequest(
                         RefusedRequest.Why.LEASED, "the message is leased: delete it when the lease has ended");
-            // Not "overloaded", after which a client repeats the number: this answer stays.
+            // Not "overloaded", which would make the client retry the same number and get the same cached result.
             case TOO_MANY_KEYS ->
                 throw new QueueFullException(
                         String.valueOf(node.refusal(name, refused).getMessage()));
@@ -330,13 +336,13 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                 Asking.TAKE, atLeastOne(max), Calls.nanos(wait), node.threads, taken -> new TakenBatch<>(this, taken));
     }
 
-    /** Fetches up to {@code max} messages that are there now. */
+    /** Takes up to {@code max} messages without waiting. */
     List<FetchedMessage> takeNow(int max) {
         return Calls.await(ask(Asking.TAKE, max, 0, Runnable::run, messages -> messages));
     }
 
     private List<FetchedMessage> get(Asking how, int max, long waitNanos) throws InterruptedException {
-        if (Thread.interrupted()) { // else a message might be removed first, and have to come back
+        if (Thread.interrupted()) { // avoids removing a message only to return it
             throw new InterruptedException("interrupted before queue " + name + " was asked");
         }
         Caller<List<FetchedMessage>> caller = ask(how, max, waitNanos, Runnable::run, messages -> messages);
@@ -346,7 +352,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             if (caller.cancel(false)) {
                 throw e;
             }
-            Thread.currentThread().interrupt(); // the messages came first: they are not thrown away
+            Thread.currentThread().interrupt(); // the messages arrived first and must not be dropped
             return Calls.await(caller);
         }
     }
@@ -365,17 +371,17 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return max;
     }
 
-    /** The payload of the one message that was taken, or null if there was none. */
+    /** Returns the payload of the single taken message, or null if there was none. */
     private @Nullable T payload(List<FetchedMessage> taken) {
         return taken.isEmpty() ? null : payload(taken.get(0));
     }
 
-    /** The payload of a removed message. */
+    /** Decodes the payload of a removed message. */
     T payload(FetchedMessage taken) {
         return payloads.decode(taken.encoded(), "it was removed from the queue, and");
     }
 
-    /** Puts back messages of one take that were not used. The future is done when they are in the queue again. */
+    /** Returns unused messages of one take to the queue. The future completes when they are back. */
     CompletableFuture<Void> putBack(List<FetchedMessage> taken) {
         var done = new CompletableFuture<Void>();
         node.consumers.putBack(taken, back -> {
@@ -405,7 +411,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return ask(Asking.LEASE, 1, Calls.nanos(wait), node.threads, this::delivery);
     }
 
-    /** The one message that was leased, or null if there was none. */
+    /** Returns the single leased message, or null if there was none. */
     private @Nullable Delivery<T> delivery(List<FetchedMessage> leased) {
         return leased.isEmpty() ? null : leases.deliveries(leased).all().get(0);
     }
@@ -498,7 +504,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return decoded(message, "it is still in the queue, and");
     }
 
-    /** @param where says where the message is, if it cannot be decoded */
+    /**
+     * @param where describes the message's location if decoding fails
+     */
     Message<T> decoded(EncodedMessage message, String where) {
         return message(message, payloads.decode(message, where));
     }
@@ -509,9 +517,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     /**
-     * The messages that wait at a moment during the call. Each is read when it is needed.
+     * Returns a lazy iterator over the ready messages, as of some point during the call.
      *
-     * @param pollable whether to leave out those that no poll returns now
+     * @param pollable whether to skip messages that a poll would not return now
      */
     Browse browsing(int limit, boolean pollable) {
         if (limit < 0) {
@@ -527,7 +535,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         node.checkRunning();
     }
 
-    /** Payload bytes of a message, as the queue's limit counts them. */
+    /** Returns the payload size as counted against the queue's limit. */
     int bytesOf(T payload) {
         return payloads.encode(payload, SendOptions.none()).payload().length;
     }
@@ -538,13 +546,13 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return node.depth(name);
     }
 
-    /** How many messages a poll could return, one after the other, at a moment during the call. */
+    /** Returns the number of messages that consecutive polls could return, by a linearizable read. */
     long pollable() {
         upToDate();
         return Asking.ready(Asking.TAKE, node.backend.figures(name));
     }
 
-    /** As {@link #putBack}, and waits until they are back, as long as a call may take: or a size would not show them. */
+    /** Like {@link #putBack}, but waits up to the call timeout, so that a subsequent size includes the messages. */
     CompletableFuture<Void> putBackNow(List<FetchedMessage> taken) {
         CompletableFuture<Void> back = putBack(taken);
         CompletableFuture<Void> wait = back.copy();
@@ -559,7 +567,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return back;
     }
 
-    /** Waits until this replica has applied all that was acknowledged before this call. */
+    /** Waits until this replica has applied everything that was acknowledged before this call. */
     void upToDate() {
         handle.checkOpen();
         Calls.await(node.backend.readBarrier(name, deadline()));
@@ -569,7 +577,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     public long purge() {
         handle.checkOpen();
         Result result = Calls.await(submit(new Command.Purge(name)));
-        return result instanceof Result.Purged purged ? purged.count() : 0; // refused: there is no such queue
+        return result instanceof Result.Purged purged ? purged.count() : 0; // rejected: the queue does not exist
     }
 
     @Override

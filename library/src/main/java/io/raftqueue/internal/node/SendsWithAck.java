@@ -25,7 +25,7 @@ final class SendsWithAck implements Sends {
         this.node = node;
     }
 
-    /** Ends the collection, and returns what it has. */
+    /** Stops accepting messages, and returns those collected. */
     synchronized List<SendingCommand.To> all() {
         over = true;
         return List.copyOf(all);

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * One change of a queue's settings. Only the settings that the user's function changes are submitted, so others may
- * change other settings meanwhile. The function runs on its own thread, because it may wait.
+ * One update of a queue's settings. Only the settings that the user's function modifies are submitted, which preserves
+ * concurrent changes to others. The function runs on its own thread, because it may block.
  */
 final class SettingsChange {
 
@@ -37,7 +37,7 @@ final class SettingsChange {
                         return null;
                     } else if (result instanceof Result.Refused refused
                             && refused.why() == Result.Refusal.EXPIRES_FIRST) {
-                        throw expiresFirst(); // by another change since
+                        throw expiresFirst(); // caused by a concurrent change
                     }
                     throw node.refusal(queue, result);
                 });
@@ -65,7 +65,7 @@ final class SettingsChange {
         Map<Setting, Long> limits =
                 Map.of(Setting.MAX_MESSAGES, then.maxMessages(), Setting.MAX_BYTES, then.maxBytes());
         if (common == CommandCodec.FIRST_LEVEL && limits.keySet().containsAll(changed.keySet())) {
-            changed.putAll(limits); // an older member knows both or none
+            changed.putAll(limits); // an older member needs both limits together
         }
         return node.backend.submit(new Command.Configure(queue, changed), deadline);
     }

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A node that does not run: only its directory is there. */
+/** Implements {@link NodeDirectory} on the data directory of a node that is not running. */
 public final class StoppedNode implements NodeDirectory {
     private static final Set<StoredState> ALL = EnumSet.allOf(StoredState.class);
     private static final int PAGE = 4_096;

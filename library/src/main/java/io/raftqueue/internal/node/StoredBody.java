@@ -10,18 +10,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that is in its queue, with its body.
+ * A queued message with its body.
  *
- * @param message as it was when its body was read
+ * @param message the message's metadata at the time the body was read
  */
 record StoredBody(StoredMessage message, MessageBody body) {
     /**
-     * Reads the body of a message that was found before. The log may have it elsewhere by now: messages that are put back
-     * get a new place, and so do old ones that keep much of the log from being deleted.
+     * Reads the body of a message that was looked up earlier. The body may have moved since: returned messages get a
+     * new log position, and so do old ones that hold up log compaction.
      *
-     * @param states those in which the message is wanted
-     * @return null when the message has left the queue, or these states
-     * @throws RuntimeException when it is there and cannot be read
+     * @param states the states in which the message is of interest
+     * @return null if the message has left the queue or these states
+     * @throws RuntimeException if the message exists but cannot be read
      */
     static @Nullable StoredBody read(
             QueueBackend backend, String queue, long queueUid, Set<StoredState> states, StoredMessage found) {

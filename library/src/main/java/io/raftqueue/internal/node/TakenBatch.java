@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages that one caller took. If one cannot be decoded, the batch has only those before it, and the others are
- * put back. If it is the first, the caller gets it in an exception.
+ * The messages that one caller took. If one cannot be decoded, the batch ends before it and the rest is returned to the
+ * queue. If that is the first message, the caller receives it in an exception.
  *
  * @param <T> the payload type
  */
@@ -37,7 +37,7 @@ final class TakenBatch<T> implements TakenMessages<T> {
     @Override
     public synchronized List<Message<T>> messages() {
         if (undecodable != null) {
-            throw undecodable; // the others were put back, and may be somebody else's now
+            throw undecodable; // the others were returned, and may now belong to another caller
         }
         if (messages == null) {
             messages = decoded();

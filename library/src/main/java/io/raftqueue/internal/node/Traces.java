@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends messages with the trace of the work that sends them, and runs their handlers in it. Without it, both go on. */
+/** Propagates trace context from senders to handlers. Tracing failures never fail a send or a handler. */
 final class Traces {
     private static final Logger LOG = LoggerFactory.getLogger(Traces.class);
 
@@ -21,7 +21,10 @@ final class Traces {
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
     private volatile @Nullable Tracing tracing;
 
-    /** @param keysIgnoreTraces false while a repeated send with a key must have the same headers, as in earlier releases */
+    /**
+     * @param keysIgnoreTraces false while a retry with an idempotency key must have identical headers, as in earlier
+     *     releases
+     */
     Traces(BooleanSupplier keysIgnoreTraces) {
         this.keysIgnoreTraces = keysIgnoreTraces;
     }
@@ -30,7 +33,7 @@ final class Traces {
         tracing = by;
     }
 
-    /** Adds the headers of the current trace, unless the sender gave some. */
+    /** Adds the headers of the current trace, unless the sender has set any. */
     void addTo(Map<String, String> headers, boolean keyed) {
         Tracing by = tracing;
         if (by == null
@@ -52,7 +55,7 @@ final class Traces {
         });
     }
 
-    /** A handler that runs in the trace of its message. */
+    /** Wraps a handler so that it runs in the trace context of its message. */
     <T> Handler<T> around(Handler<T> handler) {
         Objects.requireNonNull(handler, "handler");
         Tracing by = tracing;
@@ -60,7 +63,8 @@ final class Traces {
             return handler;
         }
         return delivery -> {
-            MessageBody body = ((LeasedMessage<T>) delivery).taken.body(); // not decoded: the handler may not want that
+            MessageBody body =
+                    ((LeasedMessage<T>) delivery).taken.body(); // avoids decoding, which the handler may not want
             AutoCloseable scope = body == null ? null : open(by, body.headers());
             try {
                 handler.handle(delivery);

@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Messages that came with answers, until they are read. Thread-safe. */
+/** Holds the message bodies received in responses until they are read. Thread-safe. */
 final class Bodies {
-    /** Many callers may browse at a time, and each of them reads what he saw a little later. */
+    /** Large, because many callers may browse concurrently, and each reads its bodies slightly later. */
     private static final int MOST_SEEN = 65_536;
 
     private static final long MOST_BYTES = MemoryLimits.ofThisProcess().browsedBodies();
@@ -24,21 +24,21 @@ final class Bodies {
     record Place(long queue, long body) {}
 
     /**
-     * A message that was browsed, or its error.
+     * The body or error text of a browsed message.
      *
-     * @param bytes null if it was too large to come with the list
+     * @param bytes null if it was too large to be included in the listing
      */
-    @SuppressWarnings("ArrayRecordComponent") // nobody compares them
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Seen(String queue, long id, byte @Nullable [] bytes) {
         int size() {
             return bytes == null ? 0 : bytes.length;
         }
     }
 
-    /** What was taken or leased: its caller reads it at once. */
+    /** Bodies of taken or leased messages, which their caller reads immediately. */
     private final Map<Place, byte[]> received = new ConcurrentHashMap<>();
 
-    /** The oldest ones first. */
+    /** Oldest first. */
     @GuardedBy("this")
     private final Map<Place, Seen> seen = new LinkedHashMap<>();
 
@@ -75,19 +75,19 @@ final class Bodies {
     @GuardedBy("this")
     private void note(Place place, String queue, long id, Map<Place, byte[]> came) {
         Seen now = new Seen(queue, id, came.get(place));
-        Seen before = seen.remove(place); // so that it is the newest
+        Seen before = seen.remove(place); // moves it to the end
         seen.put(place, now);
         seenBytes += now.size() - (before == null ? 0 : before.size());
     }
 
-    /** A message that was received; null if it did not come. */
+    /** Returns the body of a taken or leased message, or null if the response did not include it. */
     @Nullable
     MessageBody received(long queue, long body) {
         byte[] bytes = received.get(new Place(queue, body));
         return bytes == null ? null : MessageCodec.decode(bytes);
     }
 
-    /** What is known of a message that was browsed; null if it was none, or long ago. */
+    /** Returns the entry for a browsed message, or null if it was never browsed or has been evicted. */
     @Nullable
     Seen seen(long queue, long body) {
         synchronized (this) {

@@ -18,18 +18,18 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server answers to a client.
+ * A server's response to a client request.
  *
  * @param level see {@link QueueBackend#formatLevel}
  * @param secret see {@link QueueBackend#secret}
- * @param leader the HTTP address of the leader, empty if it is not known
- * @param situation the server's status in one line; empty if the request was no look
- * @param queues the queues that the request was about, as they are now; null for one that does not exist
- * @param results one for each command that was asked for; null where there is a failure
- * @param failures by the place of their command; that of any other request has place 0, and that of one queue in a look the place
- *     of the queue, from 1
- * @param bodies of the messages that the request received or saw
- * @param messages those that were browsed
+ * @param leader the HTTP address of the leader, or empty if it is unknown
+ * @param statusLine the server's one-line status; empty unless this responds to a stats request
+ * @param queues the current stats of the queues in the request; null for a queue that does not exist
+ * @param results one per command; null where the command failed
+ * @param failures keyed by command position. Other requests use 0, and a stats request also uses the 1-based position
+ *     of a queue
+ * @param bodies the bodies of the fetched or browsed messages
+ * @param messages the browsed messages
  */
 record ClientAnswer(
         int level,
@@ -43,11 +43,11 @@ record ClientAnswer(
         QueueBackend.@Nullable Messages messages) {
 
     /**
-     * A message as {@link io.raftqueue.internal.queue.MessageCodec} writes it.
+     * A message body, encoded by {@link io.raftqueue.internal.queue.MessageCodec}.
      *
-     * @param queue and {@code body} say where the log has it
+     * @param queue with {@code body}, its location in the log
      */
-    @SuppressWarnings("ArrayRecordComponent") // nobody compares them
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Body(long queue, long body, byte[] bytes) {}
 
     private static final int LONGEST_TEXT = 1 << 16;

@@ -10,20 +10,20 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.StorageFullException;
 
 /**
- * Why a server did not do what a client asked.
+ * The reason why a server did not execute a client's request.
  *
- * @param text for people
+ * @param text a human-readable description
  */
 record ClientFailure(Kind kind, String text) {
     enum Kind {
-        /** Not applied: another server may do it, or the same one later. */
+        /** Not applied. A retry may succeed, later or on another server. */
         NOT_NOW(1),
         OVERLOADED(2),
         TOO_LARGE(3),
         STORAGE_FULL(4),
         NOT_ALLOWED(5),
         MALFORMED(6),
-        /** It may have been applied: another server may know, or the same one later. */
+        /** Possibly applied. A retry may reveal the outcome, later or on another server. */
         UNKNOWN(7);
 
         final int number;
@@ -38,7 +38,7 @@ record ClientFailure(Kind kind, String text) {
                     return kind;
                 }
             }
-            return MALFORMED; // of a newer release: no retry helps
+            return MALFORMED; // a kind from a newer release, treated as not retryable
         }
     }
 
@@ -62,12 +62,12 @@ record ClientFailure(Kind kind, String text) {
         return new ClientFailure(kind, String.valueOf(failure.getMessage()));
     }
 
-    /** Whether another server may have a better answer, or the same one later. */
+    /** Returns whether a retry may succeed, later or on another server. */
     boolean isForNow() {
         return kind == Kind.NOT_NOW || kind == Kind.UNKNOWN;
     }
 
-    /** The exception that a member's caller would get. */
+    /** Returns the exception that a caller on a member would get. */
     RuntimeException exception() {
         return switch (kind) {
             case NOT_NOW -> new NoLeaderException(text);

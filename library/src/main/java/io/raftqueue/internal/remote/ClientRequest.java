@@ -13,21 +13,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/**
- * What a client asks of a server. The bytes are a version, the kind, and what {@link #write} says.
- */
+/** A client's request to a server. It is encoded as a version byte, followed by the output of {@link #write}. */
 public sealed interface ClientRequest {
-    /** The version of requests and answers. A server answers each version that it ever knew. */
+    /** The protocol version. A server supports every earlier version. */
     int VERSION = 1;
 
-    /** The most queues that one request may look at. */
+    /** The maximum number of queues in a stats request. */
     int MOST_QUEUES = 1_000;
 
     /**
-     * To apply commands, each once, however often this comes.
+     * Applies commands, each only once no matter how often the request is retried.
      *
-     * @param batch whose epoch is 0, and whose serial is the number of the request; the lower half of its node is that of the
-     *     session
+     * @param batch its epoch is 0, its serial is the request number, and the lower half of its node id is the session
+     *     id
      */
     record Apply(CommandBatch batch) implements ClientRequest {
         Apply(long session, long request, CommandBatch batch) {
@@ -44,7 +42,7 @@ public sealed interface ClientRequest {
         }
     }
 
-    /** What all that was acknowledged before this request has made of these queues. */
+    /** Reads the stats of these queues, reflecting everything that was acknowledged before this request. */
     record Look(List<String> queues) implements ClientRequest {
         @Override
         public void write(WireWriter out) {
@@ -53,7 +51,7 @@ public sealed interface ClientRequest {
         }
     }
 
-    /** As {@link Look}, of all queues that the client may see. */
+    /** Like {@link GetStats}, for all queues that the client may browse. */
     record LookAtAll() implements ClientRequest {
         @Override
         public void write(WireWriter out) {
@@ -61,7 +59,7 @@ public sealed interface ClientRequest {
         }
     }
 
-    /** Up to {@code limit} messages of a queue in these states, with ids from {@code from} on. */
+    /** Lists up to {@code limit} messages of a queue in the given states, starting at id {@code from}. */
     record Browse(String queue, Set<StoredState> states, long from, int limit) implements ClientRequest {
         @Override
         public void write(WireWriter out) {
@@ -73,7 +71,7 @@ public sealed interface ClientRequest {
         }
     }
 
-    /** The body of a message that was browsed, or of its error: too large to have come with it. */
+    /** Reads the body or error text of a browsed message that was too large to be included in the listing. */
     record Read(String queue, long id, long bodyQueue, long body) implements ClientRequest {
         @Override
         public void write(WireWriter out) {
@@ -81,7 +79,7 @@ public sealed interface ClientRequest {
         }
     }
 
-    /** To be told when the queue has messages, or the time is over. */
+    /** Long-polls until the queue has messages or the time has elapsed. */
     record Await(String queue, boolean leases, long millis) implements ClientRequest {
         @Override
         public void write(WireWriter out) {
@@ -89,7 +87,7 @@ public sealed interface ClientRequest {
         }
     }
 
-    /** Writes the kind, and then the parts in their order; queues as strings, states as one bit each. */
+    /** Writes the kind, then the fields in order: queues as strings, and states as a bit set. */
     void write(WireWriter out);
 
     default byte[] encoded() {
@@ -99,7 +97,10 @@ public sealed interface ClientRequest {
         return out.toByteArray();
     }
 
-    /** Reads all of {@code bytes}; throws {@link MalformedBytesException} for anything that is no request of this version. */
+    /**
+     * Decodes all of {@code bytes}. Throws {@link MalformedBytesException} unless they are a valid request of this
+     * version.
+     */
     static ClientRequest decode(byte[] bytes) {
         WireReader in = new WireReader("request of a client", bytes);
         int version = in.getByte();

@@ -37,22 +37,22 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What a node does for clients of this library. Thread-safe; never blocks its caller. */
+/** Serves the requests of remote clients on a node. Thread-safe and non-blocking. */
 public final class ClientService {
-    /** What one client may do. */
+    /** The permissions of one client. */
     public interface Rights {
         boolean may(ClientRole role, String queue);
     }
 
-    /** Then the client hears that this node does not know, and asks the next one. */
+    /** After this time the client is told that this node has no result, and fails over. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long LONGEST_WAIT_MILLIS = 60_000;
 
-    /** The most bytes of messages that one command may receive, unless the first one is larger. */
+    /** The maximum bytes that one command may fetch, unless its first message is larger. */
     static final long MOST_RECEIVED = 4 << 20;
 
-    /** The most bytes of messages that come with a list of them. The client asks for each of the others. */
+    /** The maximum body bytes included in a listing. The client requests the remaining bodies individually. */
     private static final int MOST_BROWSED = 1 << 20;
 
     private static final int MOST_LISTED = 4_096;
@@ -64,10 +64,10 @@ public final class ClientService {
     private final WaitingClients arrivals;
 
     /**
-     * The service of one node.
+     * Creates the service of one node.
      *
-     * @param options of the node, with the limits of a message and of a batch
-     * @param readers threads that may wait for the disk
+     * @param options the node's options, for the message and batch size limits
+     * @param readers threads that may block on the disk
      */
     public ClientService(
             QueueBackend backend,
@@ -82,9 +82,7 @@ public final class ClientService {
         this.arrivals = new WaitingClients(backend, timer);
     }
 
-    /**
-     * Answers a request. The answer says what was refused; only a request that waits for messages may be cancelled.
-     */
+    /** Handles a request. Rejections are reported in the response. Only a long poll may be cancelled. */
     public CompletableFuture<byte[]> answer(ClientRequest request, Rights rights) {
         if (request instanceof ClientRequest.Apply apply) {
             return apply(apply, rights);
@@ -119,7 +117,7 @@ public final class ClientService {
         return await((ClientRequest.Await) request, rights);
     }
 
-    /** Who cancels {@code last} cancels what it comes from. */
+    /** Propagates the cancellation of {@code last} to {@code first}. */
     private static <V> CompletableFuture<V> cancelling(CompletableFuture<?> first, CompletableFuture<V> last) {
         var unused = last.whenComplete((value, failure) -> first.cancel(false));
         return last;
@@ -132,14 +130,14 @@ public final class ClientService {
         }
     }
 
-    /** Whoever receives or browses may know how many messages there are. */
+    /** Stats are visible with either the receive or the browse role. */
     private static void checkSees(Rights rights, String queue) {
         if (!rights.may(ClientRole.RECEIVE, queue)) {
             check(rights, ClientRole.BROWSE, queue);
         }
     }
 
-    /** The outcomes of the commands of one request, which come in any order. */
+    /** The outcomes of a request's commands, which complete in any order. */
     private static final class Outcomes {
         private final @Nullable Result[] results;
         private final @Nullable Throwable[] failures;
@@ -193,7 +191,7 @@ public final class ClientService {
         });
     }
 
-    /** What the replica throws, such as an error without memory, fails each of them: the client hears of it. */
+    /** If the backend throws, for example an OutOfMemoryError, every command fails so that the client is notified. */
     private List<CompletableFuture<Result>> submit(List<Command> commands, long deadline) {
         try {
             return backend.submitTogether(commands, deadline);
@@ -204,7 +202,10 @@ public final class ClientService {
         }
     }
 
-    /** Whether the client may do this, and whether it is what a member would have submitted. */
+    /**
+     * Checks that the client is authorized for the command, and that it is within the limits that a member would
+     * enforce.
+     */
     private void check(Command command, Rights rights) {
         check(rights, role(command), command.queue());
         command.queues(other -> check(rights, ClientRole.SEND, other));
@@ -228,14 +229,14 @@ public final class ClientService {
         }
     }
 
-    /** The most bytes of messages that this command may receive, as far as it says so. */
+    /** Returns the command's limit on fetched bytes, or 0 if it has none. */
     private static long received(Command command) {
         return command instanceof Command.Take take
                 ? take.maxBytes()
                 : command instanceof DeliveryCommand.Lease lease ? lease.maxBytes() : 0;
     }
 
-    /** About how many bytes of messages the answer will have. Their memory is reserved before anything is received. */
+    /** Estimates the message bytes in the response, so that memory can be reserved before anything is fetched. */
     public long likelyBytes(ClientRequest request) {
         if (!(request instanceof ClientRequest.Apply apply)) {
             return request instanceof ClientRequest.Browse ? MOST_BROWSED : 0;
@@ -247,7 +248,7 @@ public final class ClientService {
         return all;
     }
 
-    /** About how many bytes of messages this command receives. */
+    /** Estimates the message bytes that this command fetches. */
     static long likelyBytes(Command command, Function<String, @Nullable QueueFigures> known) {
         long max = most(command);
         QueueFigures figures = max == 0 ? null : known.apply(command.queue());
@@ -258,20 +259,20 @@ public final class ClientService {
         return max == 1 ? one : Math.max(one, Math.min(one * max, received(command)));
     }
 
-    /** The most messages that this command may receive. */
+    /** Returns the maximum number of messages that this command fetches. */
     private static long most(Command command) {
         return command instanceof Command.Take take
                 ? take.max()
                 : command instanceof DeliveryCommand.Lease lease ? lease.max() : 0;
     }
 
-    /** For a command that was left out once, while later ones of its request were applied. */
+    /** Returns the exception for a command that was skipped while later commands of its request were applied. */
     public static OverloadedException passedOver() {
         return new OverloadedException("not applied: the node that got this request first had no room for it, and what"
                 + " came after it was applied since; retry later");
     }
 
-    /** The commands of a request that only operators may give, in a few words each. */
+    /** Returns short descriptions of the request's commands that require the admin role. */
     public static List<String> ofOperators(ClientRequest request) {
         return request instanceof ClientRequest.Apply apply
                 ? apply.batch().commands().stream()
@@ -307,7 +308,7 @@ public final class ClientService {
                 : ClientRole.ADMIN;
     }
 
-    /** The messages that were received; null if one cannot be read without a wait for the disk. */
+    /** Returns the fetched bodies, or null if {@code blocking} is false and one of them is not cached. */
     private @Nullable List<Body> bodies(Outcomes outcomes, boolean waits) {
         List<Body> bodies = new ArrayList<>();
         for (Result result : outcomes.results) {
@@ -333,7 +334,7 @@ public final class ClientService {
         return true;
     }
 
-    /** False if there is none at hand; one that cannot be read at all is left out. */
+    /** Returns false if the body is unavailable. An unreadable body is omitted. */
     private boolean read(long queue, long body, boolean waits, List<Body> to) {
         try {
             var found = waits ? backend.body(queue, body) : backend.bodyAtHand(queue, body);
@@ -342,7 +343,7 @@ public final class ClientService {
             }
             return found != null;
         } catch (RuntimeException gone) {
-            return false; // the client says so to whoever wants to read it
+            return false; // the client reports this when the body is accessed
         }
     }
 
@@ -405,7 +406,7 @@ public final class ClientService {
             try {
                 checkSees(rights, queue);
                 queues.add(queue);
-            } catch (NotAllowedException refusal) { // of this queue: the others are those of other callers
+            } catch (NotAllowedException refusal) { // fails only this queue, because the others belong to other callers
                 refused.put(i + 1, ClientFailure.of(refusal));
             }
         }
@@ -457,7 +458,9 @@ public final class ClientService {
                         readers);
     }
 
-    /** Reads only what belongs to that queue: its number alone may be that of a message in any other one. */
+    /**
+     * Verifies that the body belongs to the queue, because its location alone could refer to a message in any queue.
+     */
     private CompletableFuture<ClientAnswer> read(ClientRequest.Read request, Rights rights) {
         check(rights, ClientRole.BROWSE, request.queue());
         return backend.messages(request.queue(), EnumSet.allOf(StoredState.class), request.id(), 1)
@@ -481,7 +484,8 @@ public final class ClientService {
     private CompletableFuture<ClientAnswer> await(ClientRequest.Await request, Rights rights) {
         check(rights, ClientRole.RECEIVE, request.queue());
         var woken = new CompletableFuture<Void>();
-        // A member that hears no leader would let the client wait for what only the others have.
+        // Without the barrier, a member that is cut off from the leader would keep the client waiting while others have
+        // messages.
         var unused = backend.readBarrier(System.nanoTime() + PATIENCE_NANOS).whenComplete((upToDate, failure) -> {
             if (failure == null) {
                 arrivals.await(

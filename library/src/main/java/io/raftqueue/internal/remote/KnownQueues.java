@@ -12,16 +12,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of queues as servers told them last. An answer is at least as new as the time at which it was asked for, so that of
- * the later question counts. Thread-safe.
+ * Caches the queue stats last reported by servers. A response is at least as fresh as the time of its request, so the
+ * response to the later request wins. Thread-safe.
  */
 final class KnownQueues {
-    /** There cannot be so many queues at a time. */
+    /** More entries than there can be queues, so some of them must be stale. */
     private static final int MANY = 2 * ClientRequest.MOST_QUEUES;
 
     private static final long LONG_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** @param asked a {@link System#nanoTime()} */
+    /**
+     * @param requestedAt the {@link System#nanoTime()} of the request
+     */
     private record Known(@Nullable QueueFigures figures, long asked) {}
 
     private final Map<String, Known> known = new ConcurrentHashMap<>();
@@ -41,13 +43,13 @@ final class KnownQueues {
                 .toList();
     }
 
-    /** Whether the figures are from before that time. */
+    /** Returns whether the cached stats are older than the given time. */
     boolean isOlder(String queue, long than) {
         Known last = known.get(queue);
         return last == null || last.asked() - than < 0;
     }
 
-    /** Notes the figures of all queues that there are. */
+    /** Replaces the cache with the stats of all existing queues. */
     void toldAll(Told told) {
         known.entrySet()
                 .removeIf(each -> each.getValue().asked() - told.asked() < 0
@@ -55,7 +57,7 @@ final class KnownQueues {
         told(told);
     }
 
-    /** Notes the figures of an answer, and tells the listeners which queues have more messages than before. */
+    /** Caches the stats in a response, and notifies the listeners of queues that have more messages than before. */
     void told(Told told) {
         told.answer().queues().forEach((queue, figures) -> {
             Known next = new Known(figures, told.asked());
@@ -73,7 +75,10 @@ final class KnownQueues {
         }
     }
 
-    /** A queue has messages: its server just said so, though it may know less than another one. */
+    /**
+     * Handles a long-poll response. Its stats are accepted if they show messages, even though that server may lag
+     * behind another.
+     */
     void arrived(Told told) {
         told.answer().queues().forEach((queue, figures) -> {
             if (figures != null && figures.available(false) > 0) {

@@ -13,11 +13,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Callers that want to know what all that was acknowledged has made of a queue. One look serves all who came before it began, as far
- * as it has room for their queues.
+ * Batches a client's read barriers into stats requests. One request serves all callers that arrived before it started,
+ * up to the limit on queues per request.
  */
 final class Looks {
-    /** @param queue null for a caller that needs no figures */
+    /**
+     * @param queue null for a caller that needs no stats
+     */
     private record Looking(@Nullable String queue, OpenCall<Void> call) {}
 
     private final Servers servers;
@@ -31,9 +33,9 @@ final class Looks {
     private boolean underWay;
 
     /**
-     * The looks of one client.
+     * Creates the batcher of one client.
      *
-     * @param onAnswer receives each answer before the callers do
+     * @param onResponse receives each response before the callers do
      */
     Looks(Servers servers, Consumer<Told> onAnswer) {
         this.servers = servers;

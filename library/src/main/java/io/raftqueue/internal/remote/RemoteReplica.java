@@ -37,16 +37,19 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas of a cluster as a client sees them: through its servers. */
+/** The backend of a client, which reaches the cluster through its servers. */
 public final class RemoteReplica implements QueueBackend {
     private static final long TICK_MILLIS = 20;
     private static final long FINISH_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long WAIT_MILLIS = 8_000;
 
-    /** A server that lets callers wait says nothing, as does one that is gone. A look tells them apart, and finds messages. */
+    /**
+     * A long poll looks the same as a dead server. A periodic stats request distinguishes them, and also finds
+     * messages.
+     */
     private static final long LOOK_MILLIS = 2_000;
 
-    /** Whoever asks for older figures again and again gets newer ones soon. */
+    /** Reading stats older than this triggers a refresh. */
     private static final long OLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final String name;
@@ -64,19 +67,22 @@ public final class RemoteReplica implements QueueBackend {
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
     private final Set<String> refreshing = ConcurrentHashMap.newKeySet();
 
-    /** Servers take no command of a client before all members read the third level, though one that has just started says less. */
+    /**
+     * Servers accept client commands only when all members support level 6, although a server that has just started may
+     * report less.
+     */
     private volatile int level = CommandCodec.THIRD_LEVEL;
 
     private volatile long secret;
     private volatile String situation = "";
 
     /**
-     * Connects when it is used first.
+     * Creates a backend that connects on first use.
      *
-     * @param name of this client, for its threads and for people
-     * @param deadline for calls that have none
+     * @param name the client's name, for threads and messages
+     * @param deadline the timeout for calls that have none
      * @param tls null for plain HTTP
-     * @param token called for each request; null for none
+     * @param token called for each request; returns null for no token
      */
     public RemoteReplica(
             String name,
@@ -86,7 +92,7 @@ public final class RemoteReplica implements QueueBackend {
             Supplier<@Nullable String> token) {
         this.name = name;
         this.deadline = deadline;
-        // After closing it drops its tasks: nobody waits for them.
+        // Discards tasks after shutdown, because nothing waits for them.
         this.timer = new ScheduledThreadPoolExecutor(
                 1, DaemonThreads.named("raftqueue-" + name + "-deadlines"), new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
@@ -170,8 +176,8 @@ public final class RemoteReplica implements QueueBackend {
     }
 
     /**
-     * Looks again, unless that is under way. Not on this thread, which may hold the lock of a line of callers or of a worker:
-     * whoever begins a look tells the listeners himself, if its answer is quicker than he is.
+     * Refreshes the stats unless a refresh is in flight. Runs on the timer, because this thread may hold a wait queue's
+     * or worker's lock, and a fast response would notify the listeners on the requesting thread.
      */
     private void refresh(String queue) {
         if (!lifecycle.isStopped() && refreshing.add(queue)) {
@@ -195,7 +201,7 @@ public final class RemoteReplica implements QueueBackend {
         return queues.all();
     }
 
-    /** Looks at all queues that this client may browse: {@link #allFigures} has them then. */
+    /** Refreshes the stats of all queues that this client may browse, for {@link #allFigures}. */
     public CompletableFuture<Void> lookAtAll() {
         return ask(new ClientRequest.LookAtAll(), deadline.toNanos()).thenAccept(told -> {
             noteServer(told);
@@ -203,12 +209,12 @@ public final class RemoteReplica implements QueueBackend {
         });
     }
 
-    /** Asks for what changes nothing. */
+    /** Sends a read-only request. */
     private CompletableFuture<Told> ask(ClientRequest request, long nanos) {
         long end = System.nanoTime() + nanos;
         CompletableFuture<Told> answer =
                 servers.ask(request, 0, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
-        // A try at a silent server may last far longer.
+        // An attempt on an unresponsive server may take far longer.
         Future<?> late = timer.schedule(
                 () -> answer.completeExceptionally(new ClosedException("its time is over")),
                 nanos,
@@ -287,7 +293,7 @@ public final class RemoteReplica implements QueueBackend {
         queues.listeners.add(listener);
     }
 
-    /** Waits at a server, once for each queue. Afterwards the listeners find out whether callers still wait. */
+    /** Long-polls a server, once per queue. Afterwards the listeners check whether callers are still waiting. */
     @Override
     public void awaited(String queue, boolean leases) {
         if (lifecycle.isStopped() || !awaited.add(queue)) {
@@ -351,7 +357,7 @@ public final class RemoteReplica implements QueueBackend {
         }
         try {
             requests.close(FINISH_NANOS, this::ended);
-            calls.close(this::ended); // first: it knows what may have been applied
+            calls.close(this::ended); // first, because it knows which calls may have been applied
             servers.close();
             timer.shutdownNow();
             heap.close();

@@ -29,15 +29,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of this client's callers, in their order. All that wait travel in one request, and the next one begins when it is
- * answered. A request is sent again until then, under its number: so the state applies it once.
+ * Sends a client's commands in call order. All queued commands are batched into one request, and the next request
+ * starts when it completes. A request is retried under the same number, so the state machine applies it only once.
  *
- * <p>One thread of its own sends the requests and tells the callers, without a lock: they add calls while they hold theirs.
+ * <p>A dedicated thread sends the requests. It completes callers without holding the lock, because callers add commands
+ * while holding their own locks.
  */
 final class RequestLine {
     private static final long LONGEST_GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** The call of a command. */
+    /** A pending command. */
     static final class Asked extends OpenCall<Result> {
         private static final long serialVersionUID = 1L;
 
@@ -72,38 +73,41 @@ final class RequestLine {
     @GuardedBy("lock")
     private final ArrayDeque<Asked> waiting = new ArrayDeque<>();
 
-    /** For how many calls the thread waits. */
+    /** The number of calls that the sender thread is waiting for. */
     @GuardedBy("lock")
     private int expected = 1;
 
-    /** Whether the thread has calls that are not answered. */
+    /** Whether a request is in flight. */
     @GuardedBy("lock")
     private boolean underWay;
 
-    // The fields from here on belong to the thread.
+    // The fields below are confined to the sender thread.
     private long session = newSession();
     private long request;
 
-    /** Whether the cluster has applied anything of the session. If not, it takes only request 1. */
+    /** Whether the cluster has applied any command of this session. Until then it accepts only request 1. */
     private boolean known;
 
-    /** All calls that were sent under the present number, in their places, while servers say that it was not applied. */
+    /** The calls sent under the current request number, by position, while servers report it as not applied. */
     private List<Asked> putOff = List.of();
 
-    /** How many requests in a row no server could apply. */
+    /** The number of consecutive requests that no server could apply. */
     private int troubles;
 
     private long gatherUntil;
 
-    /** Of a request with several commands. A proxy may take fewer, and then its refusal must not hit those that fit. */
+    /**
+     * The size limit of a multi-command request. It is lowered if a proxy rejects a request, so that commands that fit
+     * do not fail.
+     */
     private int mostBytes = 1 << 20;
 
     /**
-     * The line of one client. Nothing is sent before a thread calls {@link #run}.
+     * Creates the sender of one client. Nothing is sent until a thread calls {@link #run}.
      *
-     * @param lifecycle of the client; {@link #close} stops it
-     * @param figures of a queue, as they are known
-     * @param onAnswer receives each answer before the callers do
+     * @param lifecycle the client's lifecycle, which {@link #close} stops
+     * @param stats returns the cached stats of a queue
+     * @param onResponse receives each response before the callers do
      */
     RequestLine(
             Servers servers,
@@ -120,7 +124,10 @@ final class RequestLine {
         return 1 + (new SecureRandom().nextLong() >>> 2);
     }
 
-    /** Adds a call that {@code OpenCalls} has admitted; false if the line is closed. Never blocks, and tells no caller. */
+    /**
+     * Adds a call that {@code OpenCalls} has admitted. Returns false if the sender is closed. Never blocks or completes
+     * a caller.
+     */
     boolean add(Asked call) {
         lock.lock();
         try {
@@ -138,7 +145,7 @@ final class RequestLine {
         }
     }
 
-    /** Sends one request after the other, until the line is closed. */
+    /** Sends requests one at a time until the sender is closed. */
     void run() {
         Runnable one = DaemonThreads.repeatable(this::sendNext);
         while (!lifecycle.isStopped()) {
@@ -176,14 +183,15 @@ final class RequestLine {
         expect(packed.size(), System.nanoTime() - began);
         try {
             onAnswer.accept(told);
-        } finally { // else messages that were received would be lost
+        } finally { // otherwise fetched messages would be lost
             answered(packed, told);
         }
     }
 
     /**
-     * A request costs far more than a command, and callers that get an answer often call again. So the next request waits for
-     * them, for half the time of the last one at most. Else they would take turns with those who wait already.
+     * Sets the linger time. A request costs far more than a command, and callers often call again right after a
+     * response, so the next request waits for them for up to half the last round trip. Otherwise they would alternate
+     * with the callers that are already queued.
      */
     private void expect(int answered, long tookNanos) {
         gatherUntil = System.nanoTime() + Math.min(LONGEST_GATHER_NANOS, tookNanos / 2);
@@ -195,7 +203,7 @@ final class RequestLine {
         }
     }
 
-    /** Waits for the calls of the next request; none if the line is closed. */
+    /** Waits for the calls of the next request. Returns an empty list if the sender is closed. */
     private List<Asked> next() {
         lock.lock();
         try {
@@ -214,7 +222,7 @@ final class RequestLine {
             underWay = true;
             return pack();
         } catch (InterruptedException e) {
-            return new ArrayList<>(); // others wait for this thread, so only close() ends it
+            return new ArrayList<>(); // callers depend on this thread, so only close() stops it
         } finally {
             lock.unlock();
         }
@@ -258,22 +266,23 @@ final class RequestLine {
             known = false;
             session = newSession();
             request = 1;
-            if (told.tries() > 1) { // else it was surely not applied: it came once, and was refused
+            if (told.tries() > 1) { // after a single rejected attempt it was definitely not applied, so retry
                 return told;
             }
         }
     }
 
     /**
-     * Whether these calls may have the number of the refused request: only in the same places. A load balancer may have given it
-     * to another node before, and then a new call would get the answer of an old one.
+     * Returns whether these calls may reuse the number of the rejected request, which requires the same positions. A
+     * load balancer may have sent that request to another node first, and a new call would then get an old call's
+     * result.
      */
     private boolean continuesPutOff(List<Asked> packed) {
         int both = Math.min(putOff.size(), packed.size());
         return both > 0 && putOff.subList(0, both).equals(packed.subList(0, both));
     }
 
-    /** None of them was applied: they wait again, before all others. */
+    /** Requeues calls that were not applied at the head of the queue. */
     private void back(List<Asked> packed) {
         lock.lock();
         try {
@@ -286,14 +295,17 @@ final class RequestLine {
         } finally {
             lock.unlock();
         }
-        // The next server is asked at once. If none can serve, they get some time.
+        // Fail over immediately, and back off once all servers have been tried.
         troubles++;
         if (troubles % servers.count() == 0) {
             servers.pause(Math.min(500, 10L << Math.min(6, troubles / servers.count())));
         }
     }
 
-    /** Whoever hears that the outcome is unknown waits for a late answer: none will come. */
+    /**
+     * Fails a call. After an unknown outcome the caller expects a late result, so this also reports that none will
+     * come.
+     */
     private static void fail(Asked call, RuntimeException why) {
         if (!call.caller.completeExceptionally(why) || why instanceof OutcomeUnknownException) {
             call.completeLate(null);
@@ -304,7 +316,7 @@ final class RequestLine {
         return failure instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(failure);
     }
 
-    /** Whether the state does not know the session any more: then it refuses every command. */
+    /** Returns whether the state machine has expired the session, and so rejects all its commands. */
     private static boolean isForgotten(Told told) {
         for (Result result : told.answer().results()) {
             if (result instanceof Result.Refused refused && refused.why() == Result.Refusal.NO_SUCH_SESSION) {
@@ -339,7 +351,7 @@ final class RequestLine {
     }
 
     /**
-     * Waits until everything is answered, but no longer than this. Then nothing more is sent, and what was not begun fails.
+     * Waits up to the given time for all calls to complete, then stops sending and fails the calls that were not sent.
      */
     void close(long nanos, Supplier<RuntimeException> notApplied) {
         for (Asked call : finish(nanos, notApplied)) {
@@ -347,7 +359,7 @@ final class RequestLine {
         }
     }
 
-    /** Returns the calls that still wait. */
+    /** Returns the calls that are still queued. */
     private List<Asked> finish(long nanos, Supplier<RuntimeException> notApplied) {
         long end = System.nanoTime() + nanos;
         boolean interrupted = false;
@@ -357,7 +369,8 @@ final class RequestLine {
                 try {
                     long unused = quiet.awaitNanos(left);
                 } catch (InterruptedException e) {
-                    interrupted = true; // that is how many services are stopped: what they sent still has its time
+                    interrupted =
+                            true; // services are often stopped by interrupt, and their sends still get the full timeout
                 }
             }
             if (interrupted) {

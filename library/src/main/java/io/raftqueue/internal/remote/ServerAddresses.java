@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** The addresses of servers, and how they are spoken to. */
+/** Server addresses and their common URL scheme. */
 public record ServerAddresses(List<HostPort> all, boolean https) {
     /**
-     * Reads {@code http://host:port}, {@code https://host:port} or {@code host:port}, which means http; also several in one text,
-     * with commas or blanks between them, as a variable has them.
+     * Parses {@code http://host:port}, {@code https://host:port} or {@code host:port}, which implies http. A string may
+     * list several addresses separated by commas or whitespace, as in an environment variable.
      *
-     * @throws IllegalArgumentException that says what is wrong, and how to write it
+     * @throws IllegalArgumentException with the problem and the expected format
      */
     public static ServerAddresses parse(List<String> servers) {
         List<HostPort> parsed = new ArrayList<>();

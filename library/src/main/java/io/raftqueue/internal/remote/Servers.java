@@ -31,18 +31,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks one server after the other until one answers. Each request may be sent again, because the state applies commands once. A
- * server that falls silent is left after two seconds. Each request has a thread while it is under way.
+ * Sends requests with failover, trying each server in turn until one responds. Any request can be retried, because the
+ * state machine deduplicates commands. The client fails over after 2 s without a response. Each request in flight
+ * occupies a thread.
  */
 final class Servers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Servers.class);
     private static final long FIRST_PATIENCE_MILLIS = 2_000;
     private static final long LONGEST_PATIENCE_MILLIS = 16_000;
 
-    /** A busy network may carry only 10 MB a second. */
+    /** The assumed minimum throughput of a busy network: 10 MB/s. */
     private static final long BYTES_A_MILLI = 10_000;
 
-    /** Callers that wait for a message have no deadline: after this time, the log says why they wait in vain. */
+    /** Callers that wait for a message have no deadline, so an outage is logged after this time. */
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -55,10 +56,10 @@ final class Servers implements AutoCloseable {
     private static final String BYTES = "application/octet-stream";
 
     /**
-     * What a server answered.
+     * A server's response, with details of the attempt.
      *
-     * @param tries how often it was asked, all servers together
-     * @param asked the {@link System#nanoTime()} of the try that was answered
+     * @param attempts the number of attempts across all servers
+     * @param requestedAt the {@link System#nanoTime()} of the successful attempt
      */
     record Told(ClientAnswer answer, int tries, long asked) {}
 
@@ -69,19 +70,19 @@ final class Servers implements AutoCloseable {
     private final CountDownLatch closing = new CountDownLatch(1);
     private volatile int current;
 
-    /** The server that gave no answer last, and when: a leader may be reached by its members only. */
+    /** The last unresponsive server, and since when. The leader may be reachable only by other members. */
     private volatile int silent = -1;
 
     private volatile long silentSince;
 
-    /** Why the last request had no answer; empty if it had one. */
+    /** Why the last request got no response, or empty if it got one. */
     private volatile String trouble = "no server was asked yet";
 
     /**
-     * The servers of one cluster.
+     * Creates the connections to one cluster.
      *
      * @param context null for plain HTTP
-     * @param token called for each request; null for none
+     * @param token called for each request; returns null for no token
      */
     Servers(
             String name,
@@ -96,7 +97,7 @@ final class Servers implements AutoCloseable {
         this.threads = Executors.newCachedThreadPool(DaemonThreads.named(name + "-http"));
     }
 
-    /** None of the tries was applied, and nothing will be: the last server said why. */
+    /** Thrown when no attempt was or will be applied. The message is the last server's reason. */
     static final class NotNow extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -105,11 +106,11 @@ final class Servers implements AutoCloseable {
         }
     }
 
-    /** Why a server gave no lasting answer. */
+    /** A transient failure of one attempt. */
     private static final class Trouble extends Exception {
         private static final long serialVersionUID = 1L;
 
-        /** Whether this try may have been applied. */
+        /** Whether this attempt may have been applied. */
         private final boolean doubtful;
 
         Trouble(String why, boolean doubtful) {
@@ -119,12 +120,12 @@ final class Servers implements AutoCloseable {
     }
 
     /**
-     * Asks until a server has a lasting answer.
+     * Sends a request, retrying until a server gives a definitive response.
      *
-     * @param waitMillis how long the server waits before it answers
-     * @param wanted looked at before each try
-     * @throws NotNow if the request changes something, and this server surely did not apply it
-     * @throws io.raftqueue.RaftQueueException if the client may not do this, or nobody wants the answer any more
+     * @param waitMillis how long the server may hold the request before responding
+     * @param wanted checked before each attempt
+     * @throws NotApplied if the request is a write and this server definitely did not apply it
+     * @throws io.raftqueue.RaftQueueException if the client is not authorized, or the response is no longer wanted
      */
     Told askNow(ClientRequest request, long waitMillis, BooleanSupplier wanted) {
         byte[] bytes = request.encoded();
@@ -164,7 +165,7 @@ final class Servers implements AutoCloseable {
                 : new ClosedException("nobody waits for this answer any more");
     }
 
-    /** As {@link #askNow}, on another thread, which completes the future. */
+    /** Runs {@link #send} on another thread, which completes the future. */
     CompletableFuture<Told> ask(ClientRequest request, long waitMillis, BooleanSupplier wanted) {
         var answer = new CompletableFuture<Told>();
         try {
@@ -183,7 +184,7 @@ final class Servers implements AutoCloseable {
         return answer;
     }
 
-    /** Gives the servers some time, unless the client is closed meanwhile. */
+    /** Backs off for the given time, or until the client is closed. */
     void pause(long millis) {
         try {
             boolean unused = closing.await(millis, TimeUnit.MILLISECONDS);
@@ -192,7 +193,7 @@ final class Servers implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("ArrayRecordComponent") // nobody compares them
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Reply(int status, byte[] body) {}
 
     private Reply post(int server, byte[] body, long waitMillis, long patience) throws Trouble {
@@ -219,10 +220,10 @@ final class Servers implements AutoCloseable {
         String given;
         try {
             given = token.get();
-        } catch (Throwable e) { // of the application
+        } catch (Throwable e) { // thrown by application code
             throw new Trouble("the token could not be had: " + e, false);
         } finally {
-            boolean unused = Thread.interrupted(); // an interrupt that it left would close each connection
+            boolean unused = Thread.interrupted(); // an interrupt left by the supplier would close every connection
         }
         if (given != null && !given.strip().chars().allMatch(c -> c > ' ' && c < 127)) {
             throw new Trouble("the token has a blank, a line break or a letter that no token has", false);
@@ -230,13 +231,15 @@ final class Servers implements AutoCloseable {
         return given == null ? null : given.strip();
     }
 
-    /** As without memory: what it received would be lost. */
+    /** Retries after an error such as OutOfMemoryError, because the fetched messages would otherwise be lost. */
     private static Trouble unread(Throwable failure) {
         LOG.error("an answer of a server could not be read, and is asked for again", failure);
         return new Trouble(String.valueOf(failure), true);
     }
 
-    /** @param doubtful whether an earlier try may have been applied */
+    /**
+     * @param outcomeUnknown whether an earlier attempt may have been applied
+     */
     private ClientAnswer lasting(Reply answer, boolean doubtful) throws Trouble {
         if (answer.status() != OK) {
             throw refusal(answer, doubtful);
@@ -261,7 +264,10 @@ final class Servers implements AutoCloseable {
         return read;
     }
 
-    /** A node or a proxy before it refused the whole request. Returns what callers get, unless another one is to be asked. */
+    /**
+     * Handles the rejection of a whole request by a node or proxy. Returns the exception for the callers, or throws to
+     * fail over.
+     */
     private RuntimeException refusal(Reply answer, boolean doubtful) throws Trouble {
         int status = answer.status();
         String detail = problem(answer, "detail", "no answer of a RaftQueue server");
@@ -270,7 +276,8 @@ final class Servers implements AutoCloseable {
             case TOO_LARGE -> ClientFailure.Kind.TOO_LARGE;
             default -> ClientFailure.Kind.NOT_NOW;
         };
-        if (kind == ClientFailure.Kind.TOO_LARGE && doubtful) { // it would never pass, nor would any behind it
+        if (kind == ClientFailure.Kind.TOO_LARGE
+                && doubtful) { // a retry would never succeed, and would block all later requests
             return refusedAgain("HTTP " + status + ": " + detail);
         } else if (kind == ClientFailure.Kind.NOT_NOW || doubtful) {
             boolean open = ErrorAnswers.leavesOutcomeOpen(status, problem(answer, "type", ""));
@@ -280,7 +287,7 @@ final class Servers implements AutoCloseable {
         return new ClientFailure(kind, "not applied: " + detail).exception();
     }
 
-    /** A refusal says nothing about an earlier try, whose answer is lost. */
+    /** A rejection reveals nothing about an earlier attempt whose response was lost. */
     static OutcomeUnknownException refusedAgain(String why) {
         return new OutcomeUnknownException(
                 "outcome unknown: it may have been applied, but the answer is lost; the next try was refused (" + why
@@ -304,12 +311,12 @@ final class Servers implements AutoCloseable {
         }
     }
 
-    /** Loaded at the first refusal: it takes longer than a client needs to start and send. */
+    /** Loaded lazily on the first rejection, because loading takes longer than starting a client and sending. */
     private static final class Problems {
         static final ObjectMapper JSON = new ObjectMapper();
     }
 
-    /** Asks this server from now on, if it is one of those that were given: the leader answers sooner. */
+    /** Switches to this server if it is a configured one, because the leader responds faster. */
     void prefer(String address) {
         for (int i = 0; i < servers.size() && !address.isEmpty(); i++) {
             boolean avoided = i == silent && System.nanoTime() - silentSince < SILENT_NANOS;
@@ -323,7 +330,7 @@ final class Servers implements AutoCloseable {
         return servers.size();
     }
 
-    /** Why there is no answer now; empty if the last request had one. */
+    /** Returns why the last request got no response, or an empty string if it got one. */
     String trouble() {
         return trouble;
     }
@@ -334,7 +341,10 @@ final class Servers implements AutoCloseable {
                 ", ", servers.stream().map(each -> each.server().toString()).toList());
     }
 
-    /** Nothing is asked again. What is under way is given up: else its connections and threads would stay until it is answered. */
+    /**
+     * Stops retrying and aborts in-flight requests, whose connections and threads would otherwise linger until a
+     * response arrives.
+     */
     @Override
     public void close() {
         closing.countDown();

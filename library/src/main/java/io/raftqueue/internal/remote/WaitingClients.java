@@ -16,8 +16,8 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Clients that wait for messages, in the order in which they came. A message wakes one of them, not all: else a thousand
- * would ask for it. Whoever was woken has a short time to receive something, and then the next one is woken for what is left.
+ * Long-polling clients, in arrival order. Each message wakes only one client, to avoid a thundering herd. A woken
+ * client has a short time to fetch, and then the next one is woken for any remaining messages.
  */
 final class WaitingClients {
     private static final long TURN_MILLIS = 10;
@@ -63,7 +63,7 @@ final class WaitingClients {
         backend.onArrival(this::wake);
     }
 
-    /** Completes {@code woken} when there may be messages for this client, or the time is over. */
+    /** Completes {@code woken} when messages may be available for this client, or on timeout. */
     void await(CompletableFuture<Void> woken, String queue, boolean leases, long millis) {
         var client = new Waiting(woken, leases);
         while (true) {

@@ -1,23 +1,23 @@
 /**
- * Programs that are no members: they use the whole of {@code io.raftqueue.internal.node}, over a replica that asks a server.
+ * The remote client and its server side. A client reuses all of {@code io.raftqueue.internal.node}, on a backend that
+ * sends requests to a server.
  *
  * <p>Read in this order:
  *
  * <ul>
- *   <li>{@code ClientRequest} and {@code ClientAnswer}: what a client and its server say to each other, in the body of
- *       {@code POST /client}.
- *   <li>{@code ClientService}: the server's side. It gives each command the number that the client gave it, so that the state
- *       applies it once; {@code WaitingClients} wakes clients that wait for messages, no more of them than there are messages.
- *   <li>{@code RemoteReplica}: the client's side. {@code RequestLine} numbers the requests of its callers, one after the
- *       other, and repeats one until it is answered; {@code KnownQueues} has the figures of queues as they were told last;
- *       {@code Bodies} keeps messages until they are read; {@code Servers} asks one server after the other.
+ *   <li>{@code ClientRequest} and {@code ClientResponse}: the wire protocol, in the body of {@code POST /client}.
+ *   <li>{@code ClientService}: the server side. It tags each command with the client's request number, so that the
+ *       state machine applies it only once. {@code WaitingClients} wakes long-polling clients, at most one per message.
+ *   <li>{@code RemoteReplica}: the client side. {@code RequestSender} numbers the requests, sends one at a time, and
+ *       retries it until there is a response. {@code QueueStatsCache} caches the latest queue stats, {@code BodyCache}
+ *       holds message bodies until they are read, and {@code Servers} fails over between servers.
  * </ul>
  *
- * <p>Threads: that of the {@code RequestLine}, and one for each other request under way, bring the answers and complete the
- * callers. Of users' code, only the supplier of the token runs on them.
+ * <p>Threads: the {@code RequestSender}'s thread, and one thread for each other request in flight, receive the
+ * responses and complete the callers. The only user code that runs on them is the token supplier.
  *
- * <p>Invariants: a command is applied once, however often it is sent, and through whichever servers ({@code
- * ClientThroughTroubleTest}); a client behaves as a member does ({@code LeasesTest}, {@code WorkerTest}).
+ * <p>Invariants: a command is applied once, no matter how often and through which servers it is sent
+ * ({@code ClientThroughTroubleTest}); a client behaves like a member ({@code LeasesTest}, {@code WorkerTest}).
  */
 @NullMarked
 package io.raftqueue.internal.remote;

@@ -13,14 +13,14 @@ import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * A setting of a queue: its name for users, and where the state and the API keep it. HTTP and JMX read and show each
- * setting by its row in {@link #ALL}.
+ * Describes a queue setting: its user-facing name, and how it maps to the state machine and the API. HTTP and JMX parse
+ * and format each setting through its row in {@link #ALL}.
  *
- * @param kind what its number means
+ * @param kind how its numeric value is interpreted
  */
 public record QueueSetting(
         String name, Setting setting, Kind kind, ToLongFunction<QueueSettings> value, Change change) {
-    /** In the order in which they are shown. */
+    /** All settings, in display order. */
     public static final List<QueueSetting> ALL = List.of(
             count("maxMessages", Setting.MAX_MESSAGES, QueueSettings::maxMessages, QueueSettings::maxMessages),
             count("maxBytes", Setting.MAX_BYTES, QueueSettings::maxBytes, QueueSettings::maxBytes),
@@ -46,7 +46,7 @@ public record QueueSetting(
         /** 1 is true, 0 is false. */
         FLAG("true or false");
 
-        /** How people write a value. */
+        /** Describes the value's syntax for error messages. */
         public final String written;
 
         Kind(String written) {
@@ -70,7 +70,7 @@ public record QueueSetting(
         };
     }
 
-    /** Parses a value as people write it; throws IllegalArgumentException if it is malformed. */
+    /** Parses a value. Throws IllegalArgumentException if it is malformed. */
     public long read(String text) {
         Duration time = TimeText.parse(text);
         if (kind == Kind.COUNT && text.matches("[0-9]{1,18}")) {
@@ -105,7 +105,7 @@ public record QueueSetting(
                 (settings, millis) -> change.apply(settings, Duration.ofMillis(millis)));
     }
 
-    /** The time in milliseconds, rounded up: a time to live of 0 ms would be endless. */
+    /** Converts to milliseconds, rounding up because a time to live of 0 ms would mean no expiry. */
     public static long millis(Duration time) {
         return time.plusNanos(999_999).toMillis();
     }
@@ -138,7 +138,9 @@ public record QueueSetting(
         return ALL.get(at);
     }
 
-    /** A change of these settings only. Throws IllegalArgumentException at once if a value is out of range. */
+    /**
+     * Returns an update of only these settings. Throws IllegalArgumentException immediately if a value is out of range.
+     */
     public static UnaryOperator<QueueSettings> change(Map<QueueSetting, Long> values) {
         UnaryOperator<QueueSettings> all = before -> {
             QueueSettings settings = before;

@@ -4,13 +4,13 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Files of which only the ASCII characters count, such as tokens and PEM. Editors and shells on Windows save them as UTF-16,
- * or with a mark before them.
+ * Decodes files in which only ASCII characters matter, such as tokens and PEM. Windows editors and shells save them as
+ * UTF-16 or with a byte order mark (BOM).
  */
 public final class AsciiFile {
     private AsciiFile() {}
 
-    /** The text without the mark. Other characters come out as any. */
+    /** Returns the text without a BOM. The result for non-ASCII characters is unspecified. */
     public static String text(byte[] bytes) {
         int first = bytes.length < 2 ? 0 : ((bytes[0] & 0xff) << 8) | (bytes[1] & 0xff);
         Charset charset = first == 0xfffe || first == 0xfeff ? StandardCharsets.UTF_16 : StandardCharsets.ISO_8859_1;

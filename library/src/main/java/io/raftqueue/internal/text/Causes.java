@@ -4,11 +4,11 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What went wrong, without what was wrapped around it on its way. */
+/** Utilities for unwrapping and formatting exceptions. */
 public final class Causes {
     private Causes() {}
 
-    /** What a stage of a future failed with. */
+    /** Returns the cause of a CompletionException, or the failure itself. */
     public static Throwable unwrapped(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
@@ -25,7 +25,7 @@ public final class Causes {
         return message.replaceAll("\\s*\\R\\s*", " ");
     }
 
-    /** The text that a user's object gives, or the name of its class if that fails. */
+    /** Returns the text supplied by a user's object, or its class name if that throws. */
     public static String textOf(Object who, Supplier<@Nullable String> text) {
         try {
             return String.valueOf(text.get());

@@ -7,29 +7,28 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An address as people write it. Host names are resolved at each use, because they may change.
+ * An unresolved network address. Host names are resolved on each use, because DNS records may change.
  *
  * @param host name, IPv4 address, or IPv6 address without brackets; empty for all interfaces
  * @param port 0 for any free port
  */
 public record HostPort(String host, int port) {
-    /** The longest host name has 253 characters. */
+    /** A host name has at most 253 characters. */
     private static final int LONGEST = 300;
 
     public enum Use {
-        /** For other nodes to connect to: it needs a host and a port. */
+        /** An address to connect to, which needs a host and a port. */
         TO_REACH,
-        /** To listen on: without a host it means all interfaces. */
+        /** An address to listen on. An empty host means all interfaces. */
         TO_LISTEN,
-        /** As {@link #TO_LISTEN}, and port 0 means any free port. */
+        /** Like {@link #BIND}, and port 0 means any free port. */
         TO_LISTEN_ANYWHERE
     }
 
     /**
-     * Reads {@code host:port} or {@code [IPv6]:port}.
+     * Parses {@code host:port} or {@code [IPv6]:port}.
      *
-     * @throws IllegalArgumentException whose message says what is wrong and how to write it, but not what the address
-     *     is for
+     * @throws IllegalArgumentException with the problem and the expected format, but not the purpose of the address
      */
     public static HostPort parse(String text, Use use) {
         int colon = text.lastIndexOf(':');
@@ -50,9 +49,9 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * As {@link #parse(String, Use)}, but the exception also names the address and its purpose.
+     * Like {@link #parse(String, Use)}, but the exception also names the address and its purpose.
      *
-     * @param what the address is for
+     * @param label the purpose of the address
      */
     public static HostPort parse(String what, String text, Use use) {
         try {
@@ -65,7 +64,7 @@ public record HostPort(String host, int port) {
         }
     }
 
-    /** The number from there to the end, or -1 if it has no digits, more than five, or other characters. */
+    /** Parses the port that starts at {@code from}. Returns -1 unless it consists of one to five digits. */
     private static int port(String text, int from) {
         int digits = text.length() - from;
         int port = 0;
@@ -107,17 +106,20 @@ public record HostPort(String host, int port) {
         return new IllegalArgumentException(why + "; write it as localhost:3001 or [::1]:3001");
     }
 
-    /** The current socket address; a later call may return another one. Unresolved if the host is unknown. */
+    /**
+     * Resolves the address now; a later call may give a different result. The result is unresolved if the host is
+     * unknown.
+     */
     public InetSocketAddress resolve() {
         return host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
     }
 
     /**
-     * All current socket addresses of the host, of which some may not answer.
+     * Resolves all current addresses of the host, some of which may be unreachable.
      *
-     * @param attempt changes when the last addresses did not work: the JVM remembers names for half a minute, but each
-     *     spelling apart, and name servers do not care about upper case. So a member that moved is found at once, and
-     *     the settings of the program around this library stay as they are
+     * @param attempt incremented when the previous addresses failed. It varies the name's letter case to bypass the
+     *     JVM's 30 s DNS cache, which is case-sensitive while DNS is not. A member that has moved is thus found
+     *     immediately, without changing the application's JVM settings
      */
     public List<InetSocketAddress> resolveAll(int attempt) throws UnknownHostException {
         StringBuilder spelling = new StringBuilder(host);
@@ -135,7 +137,7 @@ public record HostPort(String host, int port) {
         try {
             found = InetAddress.getAllByName(spelling.toString());
         } catch (UnknownHostException e) {
-            found = InetAddress.getAllByName(host); // a file of hosts may care about upper case
+            found = InetAddress.getAllByName(host); // a hosts file may be case-sensitive
         }
         return Stream.of(found)
                 .map(address -> new InetSocketAddress(address, port))

@@ -3,14 +3,13 @@ package io.raftqueue.internal.text;
 import java.util.regex.Pattern;
 
 /**
- * The rules for names. Names of queues are {@code [A-Za-z0-9._-]{1,128}}, so they need no escaping in URLs, flags, log
- * lines, MBean names and file names. Ids of nodes may have other characters, too, because existing clusters have such
- * ids.
+ * Validates names. Queue names match {@code [A-Za-z0-9._-]{1,128}}, so they need no escaping in URLs, flags, log lines,
+ * MBean names or file names. Node ids allow more characters, for compatibility with existing clusters.
  */
 public final class Name {
     public static final int MAX_LENGTH = 128;
 
-    /** How many characters of a refused name an exception quotes. */
+    /** The maximum length of an invalid name quoted in an exception. */
     private static final int LONGEST_QUOTE = 200;
 
     private static final Pattern NODE_ID = Pattern.compile("[^\\s,=\\p{Cntrl}\\p{Cs}]{1," + MAX_LENGTH + "}");
@@ -20,7 +19,7 @@ public final class Name {
     /**
      * Returns the name if it is valid, and throws an IllegalArgumentException otherwise.
      *
-     * @param what kind of name it is, for the message of the exception
+     * @param label the kind of name, for the exception message
      */
     public static String checked(String what, String name) {
         if (!isValid(name)) {

@@ -5,13 +5,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Times as people write them: a number and a unit, such as {@code 500ms}, {@code 30s}, {@code 5m}, {@code 1h}, {@code 2d}. */
+/**
+ * Parses and formats durations as a number and a unit, such as {@code 500ms}, {@code 30s}, {@code 5m}, {@code 1h} or
+ * {@code 2d}.
+ */
 public final class TimeText {
     private static final Pattern TIME = Pattern.compile("([0-9]{1,11})(ms|s|m|h|d)");
 
     private TimeText() {}
 
-    /** Null if it is malformed. Zero needs no unit. */
+    /** Parses a duration, or returns null if it is malformed. Zero needs no unit. */
     public static @Nullable Duration parse(String text) {
         if (text.equals("0")) {
             return Duration.ZERO;
@@ -38,7 +41,7 @@ public final class TimeText {
         return time;
     }
 
-    /** A measured time: from one second on, nobody needs its milliseconds. */
+    /** Formats a measured time, rounded to whole seconds from one second up. */
     public static String about(long millis) {
         return of(millis < 1_000 ? millis : (millis + 500) / 1_000 * 1_000);
     }
@@ -47,10 +50,10 @@ public final class TimeText {
         return of(Duration.ofMillis(millis));
     }
 
-    /** The time in the largest unit that needs no fraction, but at least in milliseconds. */
+    /** Formats a duration in the largest unit that needs no fraction, down to milliseconds. */
     public static String of(Duration time) {
         long seconds = time.getSeconds();
-        boolean few = seconds == (int) seconds; // else nobody misses the milliseconds
+        boolean few = seconds == (int) seconds; // milliseconds are irrelevant in larger values
         if (time.isZero() || (few && time.getNano() > 0)) {
             return time.toMillis() + "ms";
         }

@@ -1,8 +1,9 @@
 /**
- * Parses what people write in options, flags and requests: {@code HostPort} for addresses, {@code Name} for queues and
- * nodes, {@code TimeText} for times. Each of these refuses a wrong text with an {@link java.lang.IllegalArgumentException}
- * that says what is wrong. {@code TimeLimits} has the ranges of times. {@code AsciiFile} reads small files in the encodings of
- * Windows; {@code Causes} puts failures into words. This package depends on no other one.
+ * Parsers for user input in options, flags and requests: {@code HostPort} for addresses, {@code Name} for queue names
+ * and node ids, and {@code TimeText} for durations. Each rejects invalid input with a descriptive
+ * {@link java.lang.IllegalArgumentException}. {@code TimeLimits} has the allowed ranges. {@code AsciiFile} reads small
+ * files in Windows encodings, and {@code Causes} formats exceptions. This package has no dependencies on other
+ * packages.
  */
 @NullMarked
 package io.raftqueue.internal.text;

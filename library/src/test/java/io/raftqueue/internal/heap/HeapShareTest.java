@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class HeapShareTest {
     private static final int ROUNDS = 3_000;
 
-    /** An application that opens and closes nodes for months would have no heap left for them. */
+    /** A leak would exhaust the budget of a long-running application that opens and closes nodes. */
     @Test
     void whoClosesWhileOthersUseItGivesAllBack() throws InterruptedException {
         var budget = new HeapBudget(1L << 40);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Those who hear of new messages may fail, as when there is no memory. */
+/** Arrival listeners may fail, for example with an OutOfMemoryError. */
 @Timeout(60)
 class RemoteReplicaTest {
     private final LoneNode lone = new LoneNode();

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Workers submit commands under their own lock, and take that lock when they hear of an answer. So the line must hold none of its
- * own when it tells them, or a worker that is closed stops the whole client for good.
+ * Workers submit commands under their own lock, and take that lock in their callbacks. The sender must therefore not
+ * hold its lock while it completes calls, or closing a worker could deadlock the whole client.
  */
 class RequestLineTest {
     private final RemoteReplica withoutServer = new RemoteReplica(

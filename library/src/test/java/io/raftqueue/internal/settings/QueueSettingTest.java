@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Whoever adds a setting to the state or to the API hears here what is missing. */
+/** Fails if a setting is added to the state machine or the API but not everywhere else. */
 class QueueSettingTest {
     @Test
     void everySettingHasOneRow() {
@@ -64,7 +64,7 @@ class QueueSettingTest {
         }
     }
 
-    /** Only that one: the copy of the settings has forgotten none. */
+    /** Changes one setting, and checks that the copy preserves all others. */
     private static long changed(QueueSetting setting, long value) {
         QueueSettings changed = QueueSetting.change(Map.of(setting, value)).apply(OTHERS);
         for (QueueSetting each : QueueSetting.ALL) {
@@ -77,7 +77,7 @@ class QueueSettingTest {
         return setting.value().applyAsLong(changed);
     }
 
-    /** None of them is a default. */
+    /** Settings in which no value is the default. */
     private static final QueueSettings OTHERS =
             QueueSetting.settings(setting -> setting.initial() == 0 ? 1 : setting.initial() + 1);
 }

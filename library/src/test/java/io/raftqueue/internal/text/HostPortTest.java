@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HostPortTest {
-    /** The JVM remembers each spelling apart, so a new one asks the name server again. */
+    /** The JVM's DNS cache is case-sensitive, so a new spelling forces a new lookup. */
     @Test
     void eachAttemptSpellsTheNameAnew() throws Exception {
         for (int attempt = 0; attempt < 4; attempt++) {

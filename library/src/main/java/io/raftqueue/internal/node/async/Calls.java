@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns the replica's futures into what users get: values and exceptions on their own threads, or futures that are
- * completed on other threads than the replica's.
+ * Adapts the backend's futures for users: either blocks the calling thread for the result, or returns a future that
+ * completes off the backend's threads.
  */
 public final class Calls {
     private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
@@ -25,8 +25,8 @@ public final class Calls {
     private Calls() {}
 
     /**
-     * Begins a call. What it throws, such as an error without memory, fails the future: so whoever handles failures
-     * handles this one, too.
+     * Starts a call. Anything it throws, such as an OutOfMemoryError, fails the future, so callers have a single
+     * failure path.
      */
     public static <V extends @Nullable Object> CompletableFuture<V> begin(Supplier<CompletableFuture<V>> call) {
         try {
@@ -36,9 +36,7 @@ public final class Calls {
         }
     }
 
-    /**
-     * Returns the value, or throws the unwrapped failure. An interrupt does not end the wait, but its flag stays set.
-     */
+    /** Waits uninterruptibly, and returns the value or throws the unwrapped failure. Preserves the interrupt flag. */
     public static <V extends @Nullable Object> V await(CompletableFuture<V> future) {
         try {
             return future.join();
@@ -47,7 +45,7 @@ public final class Calls {
         }
     }
 
-    /** As {@link #await}, until it is interrupted. */
+    /** Like {@link #await}, but interruptible. */
     public static <V extends @Nullable Object> V awaitInterruptibly(CompletableFuture<V> future)
             throws InterruptedException {
         try {
@@ -65,8 +63,8 @@ public final class Calls {
         if (!(cause instanceof RuntimeException unchecked)) {
             return new IllegalStateException(cause);
         }
-        // Made on another thread: without this line the trace would not show the call. Several callers may share the
-        // exception.
+        // The exception was created on another thread, so attach the caller's stack trace. Several callers may share
+        // the exception.
         synchronized (unchecked) {
             if (unchecked.getSuppressed().length == 0) {
                 unchecked.addSuppressed(new IllegalStateException("the call that failed was made here"));
@@ -76,8 +74,8 @@ public final class Calls {
     }
 
     /**
-     * Runs {@code action} when the future is done, in the thread that completes it. An exception in the action is a
-     * defect of this library. It is logged, because nobody waits for it.
+     * Runs {@code action} on the thread that completes the future. An exception in the action is a bug in this library,
+     * and is logged because nothing else observes it.
      */
     @SuppressWarnings("FutureReturnValueIgnored")
     public static <V extends @Nullable Object> void whenDone(
@@ -93,15 +91,17 @@ public final class Calls {
     }
 
     /**
-     * A future with the same result that {@code executor} completes: so its callbacks never run on the replica's
-     * threads.
+     * Returns a future with the same result that is completed by {@code executor}, so that its callbacks never run on
+     * the backend's threads.
      */
     public static <V extends @Nullable Object> CompletableFuture<V> offEngine(
             CompletableFuture<V> inner, Executor executor) {
         return offEngine(inner, value -> value, executor);
     }
 
-    /** As {@link #offEngine(CompletableFuture, Executor)}, with the value that {@code answer} makes there. */
+    /**
+     * Like {@link #completeOn(CompletableFuture, Executor)}, and applies {@code mapper} to the value on that executor.
+     */
     public static <V extends @Nullable Object, R extends @Nullable Object> CompletableFuture<R> offEngine(
             CompletableFuture<V> inner, Function<? super V, ? extends R> answer, Executor executor) {
         var outer = new CompletableFuture<R>();
@@ -124,7 +124,7 @@ public final class Calls {
         return outer;
     }
 
-    /** Converts any duration; more than ten years mean forever. */
+    /** Converts a duration to nanoseconds, treating more than ten years as forever. */
     public static long nanos(Duration wait) {
         if (wait.isNegative()) {
             return 0;

@@ -11,33 +11,35 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How callers want their messages: removed at once, or leased.
+ * How messages are fetched: taken (removed immediately) or leased.
  *
- * @param leaseMillis how long a lease lasts; 0: as the queue's setting says
+ * @param leaseMillis the lease duration, or 0 for the queue's setting
  */
 public record Asking(boolean leases, long leaseMillis) {
     public static final Asking TAKE = new Asking(false, 0);
     public static final Asking LEASE = new Asking(true, 0);
 
-    /** A lease of this length instead of that of the queue's setting. */
+    /** Returns a lease mode whose duration overrides the queue's setting. */
     public static Asking lease(Duration time) {
         TimeText.checked("lease", time, Duration.ofMillis(Setting.LEASE.min()), Duration.ofMillis(Setting.LEASE.max()));
         return new Asking(true, time.toMillis());
     }
 
-    /** How many messages are available now. */
+    /** Returns the number of messages available in this mode. */
     public static long ready(Asking how, @Nullable QueueFigures figures) {
         return figures == null ? 0 : figures.available(how.leases);
     }
 
-    /** @param maxBytes 0 for no limit, the only value that members of the first release know */
+    /**
+     * @param maxBytes 0 for no limit, the only value that members of the first release support
+     */
     Command command(String queue, int max, long maxBytes, QueueBackend backend) {
         return leases
                 ? new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, backend.secret() == 0 ? newSecret() : 0)
                 : new Command.Take(queue, max, maxBytes);
     }
 
-    /** A secret to propose with a lease, for a cluster that has none. */
+    /** Generates a receipt secret to propose with a lease, for a cluster that has none yet. */
     private static long newSecret() {
         return 1 + (new SecureRandom().nextLong() >>> 2);
     }

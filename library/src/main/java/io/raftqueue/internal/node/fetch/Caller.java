@@ -11,19 +11,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local caller that wants messages of one queue, and the future of its answer. A caller that cancels or completes
- * this future itself wants no message any more.
+ * A local request for messages from one queue, and the future of its result. Cancelling or completing this future from
+ * outside withdraws the request.
  *
- * @param <R> the type of its answer
+ * @param <R> the result type
  */
 public final class Caller<R extends @Nullable Object> extends CompletableFuture<R> {
-    /** Of the queue handle through which it came. */
+    /** The lifecycle of the queue handle that issued the request. */
     final Lifecycle owner;
 
-    /** How many messages it wants at most. */
+    /** The maximum number of messages. */
     final int max;
 
-    /** How long it waits for the cluster, after its wait for a message. */
+    /** The timeout for the cluster, which starts after the wait for a message. */
     final long timeoutNanos;
 
     /** Completes this future, and so runs its callbacks. */
@@ -31,32 +31,32 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
 
     private final Function<List<FetchedMessage>, R> answer;
 
-    /** Removes it from the line, and puts back messages that are on their way to it. */
+    /** Removes this caller from the wait queue, and returns messages that are in flight to it. */
     volatile Runnable leaving = () -> {};
 
-    // The fields below belong to the WaitingCallers that it entered, which guards them.
+    // The fields below are owned and guarded by the WaitingCallers that this caller entered.
 
-    /** Whether it waits for a message to come. If not, it wants one that is there, or the answer that there is none. */
+    /** Whether the caller waits for a message to arrive. If not, it wants an available message or an empty result. */
     boolean waits;
 
-    /** When its wait for a message ends or, if it does not wait, its time for the cluster. */
+    /** The deadline of the wait for a message or, if the caller is not waiting, of its cluster timeout. */
     long due;
 
-    /** Whether a read barrier is about to show if the queue is empty. */
+    /** Whether a read barrier is in flight to check that the queue is empty. */
     boolean checking;
 
-    /** Whether the replica was given more time to answer it. */
+    /** Whether the backend was granted a grace period to respond. */
     boolean overdue;
 
     /** The newest fetch that was proposed for it. */
     @Nullable
     Fetch fetch;
 
-    /** Why it fails if the fetch in flight brings nothing; null if it goes on. */
+    /** The failure to report if the fetch in flight returns nothing, or null to keep waiting. */
     @Nullable
     Supplier<RuntimeException> stopped;
 
-    /** Fields of {@link CallerLine}: its number in the order of arrival, and its neighbours. */
+    /** Fields of {@link CallerQueue}: the arrival sequence number and the list links. */
     long number;
 
     boolean inLine;
@@ -72,10 +72,12 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
 
     long timeEnds;
 
-    /** Whether its outcome is decided: it gets an answer, or it leaves. */
+    /** Whether the outcome is decided: the caller either gets a result or withdraws. */
     private final AtomicBoolean decided = new AtomicBoolean();
 
-    /** @param answer converts the messages to the answer, on {@code answers} */
+    /**
+     * @param converter converts the messages to the result, on {@code completionExecutor}
+     */
     public Caller(
             Lifecycle owner, int max, long timeoutNanos, Executor answers, Function<List<FetchedMessage>, R> answer) {
         this.owner = owner;
@@ -85,12 +87,12 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
         this.answer = answer;
     }
 
-    /** Whether it still waited for a message at that time, or does now. */
+    /** Returns whether the caller was still waiting for a message at that time, or is now. */
     boolean waitedAfter(long when) {
         return waits || due - timeoutNanos - when > 0;
     }
 
-    /** Tells it that there is no message. */
+    /** Completes with an empty result. */
     void none() {
         answers.execute(() -> accept(List.of(), () -> {}));
     }
@@ -101,12 +103,12 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
         }
     }
 
-    /** As {@link #fail}, after {@link #decide}. */
+    /** Like {@link #fail}, after a successful {@link #decide}. */
     void end(Throwable failure) {
         answers.execute(() -> super.completeExceptionally(failure));
     }
 
-    /** Decides the outcome. True only for the first call: nobody else may answer or fail it after that. */
+    /** Claims the right to complete this caller. Returns true only for the first call. */
     boolean decide() {
         return decided.compareAndSet(false, true);
     }
@@ -116,10 +118,10 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     }
 
     /**
-     * Completes this future with the answer, or with the failure to make one.
+     * Completes this future with the converted messages, or with the conversion failure.
      *
-     * @param first runs when it will surely get the messages, before the callbacks of this future
-     * @return false when it has gone, and the messages must go back
+     * @param onAccepted runs once the caller is certain to get the messages, before this future's callbacks
+     * @return false if the caller has withdrawn and the messages must be returned
      */
     boolean accept(List<FetchedMessage> messages, Runnable first) {
         Runnable completion;
@@ -137,8 +139,8 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
         return true;
     }
 
-    // A caller that calls these wants no message any more. Before they return, its messages are on their way back:
-    // otherwise its next call would overtake them.
+    // These methods withdraw the request. They start returning its messages before they return, so that the caller's
+    // next request cannot overtake them.
 
     @Override
     public boolean cancel(boolean mayInterruptIfRunning) {

@@ -8,7 +8,10 @@ import io.raftqueue.internal.text.TimeText;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Says why callers of one queue got no message: whether one may have been removed, and what was in the way. */
+/**
+ * Creates the exceptions for callers that got no message. They state the cause and whether a message may have been
+ * removed.
+ */
 final class CallerFailures {
     private final String queue;
     private final LocalConsumers consumers;
@@ -18,7 +21,7 @@ final class CallerFailures {
         this.consumers = consumers;
     }
 
-    /** A take is under way for the caller, and the replica ends. */
+    /** Returns the exception for a caller whose take was in flight when the backend stopped. */
     OutcomeUnknownException unknown(Supplier<RuntimeException> end) {
         return unknown(String.valueOf(end.get().getMessage()));
     }
@@ -29,10 +32,10 @@ final class CallerFailures {
     }
 
     /**
-     * No take was begun for the caller in its time.
+     * Returns the exception for a caller that timed out before a take was started.
      *
-     * @param returning whether messages are on their way back to the queue
-     * @param noMemory whether only memory was missing
+     * @param returning whether messages are being returned to the queue
+     * @param noMemory whether the memory limit was the only obstacle
      */
     RuntimeException notBegun(Caller<?> caller, boolean returning, boolean noMemory) {
 

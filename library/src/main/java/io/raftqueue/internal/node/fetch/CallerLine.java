@@ -3,9 +3,9 @@ package io.raftqueue.internal.node.fetch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Callers in the order in which they came. The first ones are covered: fetches are in flight for as many callers. When
- * one of them leaves, the next one can be covered. Each step takes the same time, however many callers wait. Not
- * thread-safe.
+ * A FIFO wait queue of callers, as an intrusive linked list. A prefix of the callers is covered, which means that
+ * fetches are in flight for that many callers. When one of them leaves, the next can be covered. All operations take
+ * constant time. Not thread-safe.
  */
 final class CallerLine {
     @Nullable
@@ -20,7 +20,7 @@ final class CallerLine {
     int size;
     int covered;
 
-    /** The number of the newest caller. */
+    /** The sequence number of the newest caller. */
     long lastNumber;
 
     boolean isCovered(Caller<?> caller) {
@@ -41,7 +41,7 @@ final class CallerLine {
         size++;
     }
 
-    /** Removes a caller; false if it was not in line. */
+    /** Removes a caller. Returns false if it was not enqueued. */
     boolean remove(Caller<?> caller) {
         if (!caller.inLine) {
             return false;

@@ -11,18 +11,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the callers of one queue wait for a message, and after that for the cluster, with one timer for all of them.
- * Not
- * thread-safe.
+ * Tracks the deadlines of one queue's callers with a single timer: first the wait for a message, then the cluster
+ * timeout. Not thread-safe.
  */
 final class Deadlines {
-    /** Limits how often the timer runs when many waits end one after the other. */
+    /** Limits how often the timer fires when many deadlines are close together. */
     private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** Longer waits never end. */
+    /** Longer waits are treated as infinite. */
     private static final long ENDLESS_NANOS = TimeUnit.DAYS.toNanos(3_650);
 
-    /** How much longer to wait for the replica's answer: it knows best why a call failed. */
+    /** The grace period for the backend's response, which has the most precise failure reason. */
     private static final long REPLICA_ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
 
     private static final Comparator<Caller<?>> SOONEST_FIRST = (one, other) -> one.timeEnds == other.timeEnds
@@ -36,7 +35,9 @@ final class Deadlines {
     private @Nullable Future<?> timerIsSet;
     private long timerEnds;
 
-    /** @param timeIsUp runs without locks when a caller's time may be over, and must call {@link #over} */
+    /**
+     * @param onTimeout runs without locks when a deadline may have passed, and must call {@link #pollExpired}
+     */
     Deadlines(ScheduledExecutorService timer, LongSupplier clock, Runnable timeIsUp) {
         this.timer = timer;
         this.clock = clock;
@@ -44,8 +45,8 @@ final class Deadlines {
     }
 
     /**
-     * Starts a caller's wait for a message. Without a wait, and after it, the cluster has the caller's full timeout to
-     * answer.
+     * Starts a caller's wait for a message. After that wait, or if there is none, the cluster has the caller's full
+     * timeout to respond.
      */
     void begin(Caller<?> caller, long waitNanos, long now) {
         caller.waits = waitNanos > 0;
@@ -56,8 +57,8 @@ final class Deadlines {
     }
 
     /**
-     * Whether the replica will soon answer a caller whose time for the cluster is over. If so, gives the caller more
-     * time, once.
+     * Returns whether the backend is about to respond to a caller that has timed out. If so, grants the caller one
+     * grace period.
      */
     boolean awaitsReplica(Caller<?> caller, long now) {
         boolean awaits =
@@ -83,7 +84,7 @@ final class Deadlines {
         }
     }
 
-    /** Removes and returns the callers whose time is over, the earliest first, and sets the timer for the next one. */
+    /** Removes and returns the expired callers, earliest first, and schedules the timer for the next deadline. */
     List<Caller<?>> over(long now) {
         timerIsSet = null;
         var over = new ArrayList<Caller<?>>();

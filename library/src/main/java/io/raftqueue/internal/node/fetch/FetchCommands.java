@@ -8,22 +8,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the commands by which {@link WaitingCallers} take or lease messages of one queue, and reads their results. Each
- * command asks only for as much as there is memory for.
+ * Builds the take and lease commands of {@link WaitingCallers}, and reads their results. Each command requests only as
+ * much as the memory limit allows.
  */
 final class FetchCommands {
-    /** The most messages that one command asks for. */
+    /** The maximum number of messages per command. */
     static final int LARGEST = 1_000;
 
     static final int LARGEST_BYTES = 4 << 20;
 
-    /** Up to this many messages are read on the thread that brings the result. */
+    /** Up to this many messages are read inline on the thread that delivers the result. */
     private static final int FEW = 16;
 
     private final String queue;
     private final Asking how;
     private final LocalConsumers consumers;
-    /** The format level of commands with a limit in bytes. */
+    /** The format level of commands with a byte limit. */
     private final int boundedLevel;
 
     FetchCommands(String queue, Asking how, LocalConsumers consumers) {
@@ -37,9 +37,9 @@ final class FetchCommands {
     /**
      * Reserves memory for a fetch of up to {@code wanted} messages, and submits its command.
      *
-     * @param there how many messages this member knows of; old members cannot limit the size of others
-     * @param bytesThere the size of all messages in the queue that this member knows of
-     * @return false when there is no memory: {@code callers} are told when some is free again
+     * @param available the number of messages known to this member; older members cannot limit the size of any others
+     * @param availableBytes the total size of the queue's messages known to this member
+     * @return false if there is no memory; {@code callers} is notified when some is released
      */
     boolean submit(Fetch fetch, int wanted, long there, long bytesThere, WaitingCallers callers) {
         boolean bounded = consumers.backend.formatLevel() >= boundedLevel;
@@ -62,14 +62,14 @@ final class FetchCommands {
     }
 
     /**
-     * Reads the messages of a result at once, because the log does not keep removed ones for long. Never blocks.
+     * Reads a result's messages immediately, because the log retains removed messages only briefly. Never blocks.
      *
-     * @param asked when the command was submitted
+     * @param submittedAt when the command was submitted
      */
     void read(Result result, long asked, Consumer<List<FetchedMessage>> then) {
         FetchedMessage.Run run = FetchedMessage.Run.of(result, asked);
         if (run == null) {
-            then.accept(List.of()); // empty, or the queue is gone
+            then.accept(List.of()); // the queue is empty or was deleted
             return;
         }
         List<FetchedMessage> atHand =

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Limits the memory of one node for taken messages that have not reached their callers yet. Memory is reserved before a
- * take, because callers may be slow: messages without memory stay in their queue.
+ * Limits the memory that a node uses for fetched messages that have not yet reached their callers. Memory is reserved
+ * before each fetch, so slow callers cause backpressure and the messages stay in their queue.
  */
 public final class FetchedBytes {
     private final long limit;
@@ -26,10 +26,10 @@ public final class FetchedBytes {
     }
 
     /**
-     * Reserves up to {@code most}, but leaves half of what is free to others, if {@code least} allows it. When nothing
-     * is in use, {@code least} is always granted.
+     * Reserves between {@code min} and {@code max} bytes, leaving half of the free memory to others if possible. If
+     * nothing is in use, {@code min} is always granted.
      *
-     * @return 0 if there is too little: {@code callers} are told when there may be more
+     * @return the reserved bytes, or 0 if too little is free; {@code callers} is then notified when memory is released
      */
     synchronized long reserve(long least, long most, WaitingCallers callers) {
         long free = Math.min(limit - used, heap.budget().free());
@@ -43,13 +43,13 @@ public final class FetchedBytes {
         return reserved;
     }
 
-    /** Counts messages that are in memory already. */
+    /** Accounts for messages that are already in memory. */
     synchronized void add(long bytes) {
         used += bytes;
         heap.add(bytes);
     }
 
-    /** Call this outside the locks of {@link WaitingCallers}, because it serves those that were refused. */
+    /** Must be called outside the locks of {@link WaitingCallers}, because it resumes those that were denied memory. */
     void release(long bytes) {
         List<WaitingCallers> again;
         synchronized (this) {

@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that this node removed from its queue or leased, on its way to a caller.
+ * A message that this node has taken or leased, in flight to a caller.
  *
  * @param body null if it could not be read
- * @param unreadable why it could not
- * @param lease null if it was removed
+ * @param unreadable the read failure, if any
+ * @param lease null if the message was taken
  */
 public record FetchedMessage(
         String queue,
@@ -30,22 +30,22 @@ public record FetchedMessage(
     /**
      * The lease of a message.
      *
-     * @param entry of the delivery, see {@link io.raftqueue.internal.queue.DeliveryCommand.Delivery}
-     * @param nanos how long it lasts in all
-     * @param endsNanos the {@link System#nanoTime()} until which it surely lasts
+     * @param entry identifies the delivery; see {@link io.raftqueue.internal.queue.DeliveryCommand.Delivery}
+     * @param nanos the full lease duration
+     * @param endsNanos the {@link System#nanoTime()} until which the lease is guaranteed to last
      */
     public record Lease(int deliveryCount, long entry, long nanos, long endsNanos) {}
 
     /**
      * The messages that one command took or leased.
      *
-     * @param places their ids, and where their bodies are
+     * @param locations their ids and body locations
      */
     record Run(Result.Taken places, @Nullable Lease lease) {
         /**
-         * Null when the command brought nothing.
+         * Returns null if the command fetched nothing.
          *
-         * @param asked when it was submitted
+         * @param submittedAt when the command was submitted
          */
         static @Nullable Run of(@Nullable Result result, long asked) {
             if (result instanceof Result.Taken taken && taken.count() > 0) {
@@ -71,9 +71,9 @@ public record FetchedMessage(
     }
 
     /**
-     * Reads the messages. Call this at once, because the log does not keep removed ones for long.
+     * Reads the messages. Must be called promptly, because the log retains removed messages only briefly.
      *
-     * @param waits whether to wait for the disk; if not, the list is empty unless all can be read without it
+     * @param blocking whether to read from disk; if false, the list is empty unless all bodies are cached
      */
     static List<FetchedMessage> read(String queue, Run run, QueueBackend backend, boolean waits) {
         Result.Taken taken = run.places();
@@ -84,7 +84,7 @@ public record FetchedMessage(
             Throwable unreadable = null;
             try {
                 body = waits ? backend.body(taken.bodyQueue(), at) : backend.bodyAtHand(taken.bodyQueue(), at);
-            } catch (RuntimeException | Error e) { // as without memory: those behind it must not wait for ever
+            } catch (RuntimeException | Error e) { // such as OutOfMemoryError; later messages must not be stuck
                 unreadable = e;
             }
             if (body == null && !waits) {
@@ -97,7 +97,7 @@ public record FetchedMessage(
         return messages;
     }
 
-    /** About how many bytes of memory it uses. */
+    /** Returns the approximate memory use in bytes. */
     public int size() {
         return body == null ? 0 : body.payload().length;
     }
@@ -110,7 +110,7 @@ public record FetchedMessage(
         return size;
     }
 
-    /** For a codec. */
+    /** Returns the message in the form that codecs decode. */
     public EncodedMessage encoded() {
         if (body == null) {
             throw new OutcomeUnknownException(

@@ -15,15 +15,15 @@ final class Fetches {
     private final FetchedBytes memory;
     private final ArrayDeque<Fetch> underWay = new ArrayDeque<>();
 
-    /** For how many callers they were proposed. */
+    /** The number of callers that the fetches were proposed for. */
     int callers;
 
-    /** How many messages they ask for. */
+    /** The number of messages requested. */
     int messages;
 
     /**
-     * How many were cancelled and may still bring messages. Until that is known, no caller is told that the queue is
-     * empty.
+     * The number of cancelled fetches that may still return messages. Until they are resolved, no caller gets an empty
+     * result.
      */
     int cancelled;
 
@@ -32,16 +32,16 @@ final class Fetches {
     }
 
     /**
-     * One fetch. Its messages go to the callers that are first in line when they arrive. Its failure goes to the callers
-     * for whom it was proposed.
+     * One fetch. Its messages go to the callers at the head of the wait queue when they arrive. Its failure goes to the
+     * callers that it was proposed for.
      */
     static final class Fetch {
         final List<Caller<?>> callers;
 
-        /** How many it asks for. */
+        /** The number of messages requested. */
         int messages;
 
-        /** The number of the newest caller when it was proposed. */
+        /** The sequence number of the newest caller when it was proposed. */
         final long lastCaller;
 
         /** When it was proposed. */
@@ -53,16 +53,16 @@ final class Fetches {
         /** Memory that is reserved for its messages. */
         long bytes;
 
-        /** False if it was cancelled or has ended. */
+        /** False once it is cancelled or complete. */
         boolean underWay;
 
-        /** Its deadline has passed, but it may still bring messages. */
+        /** Whether its deadline has passed. It may still return messages. */
         boolean overdue;
 
-        /** Nobody needs it any more, but it may still bring messages. */
+        /** Whether it is no longer needed. It may still return messages. */
         private boolean cancelled;
 
-        /** The messages that it brought; null before they arrive. */
+        /** The fetched messages, or null until they arrive. */
         @Nullable
         List<FetchedMessage> arrived;
 
@@ -73,7 +73,7 @@ final class Fetches {
             this.deadline = deadline;
         }
 
-        /** Whether the replica will answer it by then. */
+        /** Returns whether the backend will respond by the given time. */
         boolean endsBy(long when) {
             return underWay && !overdue && deadline - when <= 0;
         }
@@ -114,8 +114,8 @@ final class Fetches {
     }
 
     /**
-     * Cancels the newest fetches, as far as {@code waiting} callers do not need them: one that has not left this node then
-     * costs nothing. Messages that others still bring are put back.
+     * Cancels the newest fetches that {@code waiting} callers do not need. This is free for a fetch that has not left
+     * this node; messages fetched by the others are returned.
      */
     void cancelNeedless(int waiting, List<Runnable> outside) {
         Fetch newest = underWay.peekLast();
@@ -129,7 +129,7 @@ final class Fetches {
         }
     }
 
-    /** The fetch has ended: frees the memory that was reserved for it and is not needed. */
+    /** Releases the unused part of a completed fetch's memory reservation. */
     void settle(Fetch fetch, long needed, List<Runnable> outside) {
         cancelled -= fetch.cancelled ? 1 : 0;
         fetch.cancelled = false;
@@ -138,12 +138,12 @@ final class Fetches {
         outside.add(() -> memory.release(needless));
     }
 
-    /** Whether none of them will bring messages soon. */
+    /** Returns whether no fetch is expected to return messages soon. */
     boolean quiet() {
         return cancelled == 0 && underWay.stream().allMatch(fetch -> fetch.overdue);
     }
 
-    /** Whether none of them can bring messages any more. */
+    /** Returns whether no fetch can return messages any more. */
     boolean isEmpty() {
         return cancelled == 0 && underWay.isEmpty();
     }

@@ -11,8 +11,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Messages of one queue that were removed and have not reached a caller yet: they are on their way to one, or back to
- * their old places. It shares the lock of its {@link WaitingCallers}; what must run outside its lock is added to {@code outside}.
+ * Messages of one queue that were removed but have not reached a caller: they are being handed to one, or returned to
+ * their original positions. Shares the lock of its {@link WaitingCallers}; actions that must run outside that lock are
+ * added to {@code outside}.
  */
 final class Handovers {
     private final WaitingCallers callers;
@@ -20,7 +21,7 @@ final class Handovers {
 
     @GuardedBy("callers")
     private final Map<Caller<?>, List<FetchedMessage>> offered = new LinkedHashMap<>();
-    /** Callers whose messages are being put back, and who fail once it is known whether that worked. */
+    /** Callers whose messages are being returned. They fail once the outcome of the return is known. */
     @GuardedBy("callers")
     private final Set<Caller<?>> recalled = new HashSet<>();
 
@@ -47,10 +48,10 @@ final class Handovers {
         synchronized (callers) {
             offered.remove(caller);
         }
-        consumers.memory.release(FetchedMessage.size(messages)); // callbacks may take more
+        consumers.memory.release(FetchedMessage.size(messages)); // before the callbacks, which may fetch more
     }
 
-    /** Puts back the messages on their way to a caller that left; false if there are none. */
+    /** Returns the messages offered to a caller that has withdrawn. The result is false if there are none. */
     boolean takeBack(Caller<?> caller, List<Runnable> outside) {
         synchronized (callers) {
             List<FetchedMessage> messages = offered.remove(caller);
@@ -67,7 +68,8 @@ final class Handovers {
     }
 
     /**
-     * Puts back messages of one take, before anything that is proposed later. Their memory stays reserved until then.
+     * Returns the messages of one take to the queue, ahead of any later proposal. Their memory stays reserved until
+     * then.
      *
      * @param done see {@link Returns#putBack}
      */
@@ -89,10 +91,10 @@ final class Handovers {
     }
 
     /**
-     * Puts back messages that callers have not accepted yet because their threads are busy. Then these callers fail.
+     * Returns messages that callers have not yet accepted because their threads are busy, and then fails these callers.
      *
-     * @param why the failure when the messages are back
-     * @param unknown the failure when that is not known
+     * @param failure the exception if the messages were returned
+     * @param unknown the exception if the outcome is unknown
      */
     void recall(Supplier<RuntimeException> why, Supplier<RuntimeException> unknown, List<Runnable> outside) {
         synchronized (callers) {
@@ -101,7 +103,7 @@ final class Handovers {
                     all.hasNext(); ) {
                 Map.Entry<Caller<?>, List<FetchedMessage>> each = all.next();
                 Caller<?> caller = each.getKey();
-                if (caller.decide()) { // else it is just accepting them, or leaving
+                if (caller.decide()) { // otherwise it is concurrently accepting them or withdrawing
                     all.remove();
                     recalled.add(caller);
                     putBack(each.getValue(), outside, back -> tell(caller, back ? why : unknown));
@@ -119,7 +121,7 @@ final class Handovers {
         caller.end(why.get());
     }
 
-    /** The node closes: it is unknown whether messages on their way back will get there. */
+    /** Called when the node closes, leaving the outcome of in-flight returns unknown. */
     void abandon(Supplier<RuntimeException> unknown, List<Runnable> outside) {
         synchronized (callers) {
             recalled.forEach(caller -> outside.add(() -> caller.end(unknown.get())));
@@ -127,7 +129,7 @@ final class Handovers {
         }
     }
 
-    /** How many messages are on their way back. */
+    /** Returns the number of messages that are being returned. */
     int returning() {
         synchronized (callers) {
             return returning;

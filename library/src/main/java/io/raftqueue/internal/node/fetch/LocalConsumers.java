@@ -17,7 +17,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The callers of this node that want messages, by queue, and what they share. A queue without callers uses no memory.
+ * This node's callers that are waiting for messages, by queue, and their shared resources. A queue without callers uses
+ * no memory.
  */
 public final class LocalConsumers {
     private static final long HANDLERS_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -35,15 +36,15 @@ public final class LocalConsumers {
     final Returns returns;
     final int largestMessage;
 
-    /** By queue and how the callers ask. The lines of one queue are neighbours. */
+    /** Keyed by queue name and fetch mode, so that the wait queues of one queue are adjacent. */
     final ConcurrentNavigableMap<String, WaitingCallers> lines = new ConcurrentSkipListMap<>();
 
-    /** Ends the name of the queue in a key, because no name contains it. */
+    /** Terminates the queue name in a key. It is not a legal character in names. */
     private static final char END = '!';
 
     private volatile int sweepAt = 64;
 
-    /** Stopped when callers are refused, in new lines too; closed when the backend gives no more answers. */
+    /** Stopped when callers are rejected, also in new wait queues; closed when the backend no longer responds. */
     final Lifecycle lifecycle = new Lifecycle();
 
     /** @param clock {@link System#nanoTime()}, except in tests */
@@ -74,12 +75,12 @@ public final class LocalConsumers {
         withCallers(queue, how, callers -> callers.enter(caller, waitNanos));
     }
 
-    /** The number of lines in memory. For tests. */
+    /** Returns the number of wait queues in memory. For tests. */
     public int lineCount() {
         return lines.size();
     }
 
-    /** Calls {@code what} with the callers of a queue, and again with new ones if those were just given up. */
+    /** Applies {@code action} to a wait queue, and retries with a new one if it was just retired. */
     private void withCallers(String queue, Asking how, Predicate<WaitingCallers> what) {
         String line = queue + END + (how.leases() ? how.leaseMillis() : "");
         WaitingCallers callers = lines.get(line);
@@ -96,7 +97,7 @@ public final class LocalConsumers {
     }
 
     /**
-     * Puts back messages of one take that a caller received and did not use.
+     * Returns unused messages of one take to the queue.
      *
      * @param done see {@link Returns#putBack}
      */
@@ -108,7 +109,7 @@ public final class LocalConsumers {
         }
     }
 
-    /** A handle was closed: its callers wait no longer. */
+    /** Fails the waiting callers of a closed handle. */
     public void closed(Lifecycle handle, String queue, Supplier<RuntimeException> why) {
         of(queue).forEach(callers -> callers.stop(caller -> caller.waits && caller.owner == handle, why));
     }
@@ -117,17 +118,16 @@ public final class LocalConsumers {
         return of(queue).stream().mapToInt(WaitingCallers::inFlight).sum();
     }
 
-    /** Accepts no more callers and begins no more takes. Those in flight may still serve their callers. */
+    /** Stops accepting callers and starting takes. Takes in flight may still serve their callers. */
     public void end(Supplier<RuntimeException> why) {
-        if (!lifecycle.isStopped()) { // a failure says more than the close that follows it
+        if (!lifecycle
+                .isStopped()) { // keep an earlier failure, which is more informative than the close that follows it
             lifecycle.stop(why);
         }
         lines.values().forEach(callers -> callers.stop(caller -> true, why));
     }
 
-    /**
-     * Puts back taken messages that reached no caller, and waits a short time for that. The replica must still work.
-     */
+    /** Returns taken messages that reached no caller, and waits briefly for that. The backend must still be running. */
     public void finish(Supplier<RuntimeException> why) {
         await(HANDLERS_NANOS, this::quiet);
         lines.values().forEach(callers -> callers.recall(why));
@@ -150,7 +150,7 @@ public final class LocalConsumers {
         }
     }
 
-    /** The replica gives no more answers: fails all callers. */
+    /** Fails all callers, because the backend no longer responds. */
     public void abandon(Supplier<RuntimeException> why) {
         lines.values().forEach(callers -> callers.abandon(why));
         lifecycle.finishClose();

@@ -28,24 +28,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts messages that were taken or leased, but reached no caller, back to their old places. It tries again until that
- * is done or the node closes, but not when it may have been done: another caller may have received the message since.
+ * Returns taken or leased messages that reached no caller to their original positions. Retries until it succeeds or the
+ * node closes, but not after an unknown outcome, because another caller may have received the message since.
  */
 final class Returns {
     private static final Logger LOG = LoggerFactory.getLogger(Returns.class);
     private static final long PAUSE_MILLIS = 100;
 
-    /** The replica tries for as long as it runs. */
+    /** The backend keeps retrying for as long as it runs. */
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
 
     private final QueueBackend backend;
     private final ScheduledExecutorService timer;
     private final Lifecycle lifecycle;
 
-    /** For each return of taken messages: whom to tell of its end, and how many messages it has. */
+    /** The completion callback and message count of each in-flight return of taken messages. */
     private final Map<Consumer<Boolean>, Integer> pending = new ConcurrentHashMap<>();
 
-    /** By queue: why its messages cannot be put back yet. */
+    /** The last failure that prevented a return, by queue. */
     private final Map<String, Throwable> refusals = new ConcurrentHashMap<>();
 
     Returns(QueueBackend backend, ScheduledExecutorService timer, Lifecycle lifecycle) {
@@ -55,15 +55,15 @@ final class Returns {
     }
 
     /**
-     * Puts back messages of one take, before anything that is submitted later.
+     * Returns the messages of one take to the queue, ahead of any later submission.
      *
-     * @param done called with true when they are back, with false when that will never be known or the node closes
-     *     before
-     * @return run this outside the caller's locks
+     * @param done called with true when the messages are back, or with false if the outcome will never be known or the
+     *     node closes first
+     * @return an action to run outside the caller's locks
      */
     Runnable putBack(List<FetchedMessage> messages, Consumer<Boolean> done) {
         if (messages.get(0).lease() != null) {
-            return submit(messages, done); // if the node closes, their leases end anyway
+            return submit(messages, done); // if the node closes, their leases expire anyway
         }
         Consumer<Boolean> once = new Consumer<>() {
             @Override
@@ -92,7 +92,7 @@ final class Returns {
         return () -> Calls.whenDone(result, (answer, failure) -> {
             if ((failure != null && Causes.unwrapped(failure) instanceof OutcomeUnknownException)
                     || !known.compareAndSet(false, true)) {
-                return; // the late callback gets the outcome, or has it already
+                return; // the late-result callback handles the outcome
             }
             if (failure == null) {
                 answered(messages, done, answer);
@@ -104,7 +104,7 @@ final class Returns {
 
     private void answered(List<FetchedMessage> messages, Consumer<Boolean> done, @Nullable Result answer) {
         if (answer instanceof Result.Refused) {
-            retry(messages, done); // they are sent as new messages, which need room
+            retry(messages, done); // they are resent as new messages, which need capacity
             return;
         }
         refusals.remove(messages.get(0).queue());
@@ -155,7 +155,7 @@ final class Returns {
         }
         QueueFigures figures = backend.figures(queue);
         return figures == null || figures.uid() != queueUid
-                ? null // deleted since
+                ? null // deleted in the meantime
                 : new Command.SendAll(
                         queue, readable.stream().map(Returns::body).toList());
     }
@@ -194,7 +194,7 @@ final class Returns {
         } else if (!(failure instanceof ClosedException || failure instanceof NodeFailedException)) {
             refusals.put(messages.get(0).queue(), failure);
             retry(messages, done);
-        } else if (lifecycle.isClosed()) { // else close() reports it
+        } else if (lifecycle.isClosed()) { // otherwise close() reports it
             done.accept(false);
         }
     }
@@ -203,13 +203,13 @@ final class Returns {
         var unused = timer.schedule(() -> submit(messages, done).run(), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Why messages of this queue could not be put back when that was last tried; null if they could. */
+    /** Returns why the last attempt to return messages to this queue failed, or null if it succeeded. */
     @Nullable
     Throwable refusal(String queue) {
         return refusals.get(queue);
     }
 
-    /** The node closes: reports the messages that could not be put back, also to those who wait for that. */
+    /** Called when the node closes. Logs the messages that could not be returned, and notifies their callbacks. */
     void close() {
 
         int left = pending.values().stream().mapToInt(messages -> messages).sum();

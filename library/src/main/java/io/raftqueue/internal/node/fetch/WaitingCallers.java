@@ -24,24 +24,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The callers of this node that want messages of one queue, served in the order in which they came.
+ * This node's callers that want messages from one queue, served in FIFO order.
  *
  * <ul>
- *   <li>Fetches are proposed for the first callers in line, for as many as there are messages. The messages go to the
- *       callers that are first when they arrive, in the order in which the fetches were proposed. So a caller that leaves
- *       before costs nothing.
- *   <li>While fetches are in flight, the next one waits for as many callers: an entry in the log costs far more than a
- *       message.
- *   <li>A caller that does not wait, or no longer waits, is told that there is no message when this replica
- *       shows none after a fetch found none, or after a read barrier confirmed that it is up to date. So an empty queue costs no
- *       entry in the log.
- *   <li>A message belongs to its caller once the caller's future is completed with it. A message that finds no caller
- *       is put back to its old place at once, before anything else is taken.
+ *   <li>Fetches are proposed for the callers at the head, up to the number of available messages. Messages go to
+ *       whichever callers are at the head when they arrive, in proposal order, so a caller that withdraws earlier costs
+ *       nothing.
+ *   <li>While fetches are in flight, the next one waits until it can serve as many callers, because a log entry costs
+ *       far more than a message.
+ *   <li>A caller that is not, or no longer, waiting gets an empty result when this replica shows no message after an
+ *       empty fetch or a read barrier. Polling an empty queue therefore writes no log entry.
+ *   <li>A message belongs to its caller once the caller's future is completed with it. A message without a caller is
+ *       returned to its original position immediately, before anything else is taken.
  * </ul>
  *
- * <p>Each event {@linkplain #change changes} the data under one lock, and then {@link #advance} serves those callers in
- * line for whom nothing is in flight. Futures are completed, and users' code runs, outside the lock. Only the end of a
- * handle or of the node looks at all callers.
+ * <p>Each event {@linkplain #change changes} the state under one lock, and {@link #advance} then serves the callers
+ * that have nothing in flight. Futures are completed, and user code runs, outside the lock. Only closing a handle or
+ * the node iterates over all callers.
  */
 final class WaitingCallers {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingCallers.class);
@@ -65,7 +64,7 @@ final class WaitingCallers {
 
     private final CallerFailures failures;
 
-    /** Callers in line that do not wait for a message, and for whom nothing is in flight. */
+    /** Enqueued callers that are not waiting for a message and have nothing in flight. */
     @GuardedBy("this")
     private final Set<Caller<?>> notWaiting = new LinkedHashSet<>();
 
@@ -73,7 +72,7 @@ final class WaitingCallers {
     @GuardedBy("this")
     private boolean paused;
 
-    /** Whether only memory was missing to begin the next fetch. */
+    /** Whether only the memory limit prevented the next fetch. */
     @GuardedBy("this")
     private boolean noMemory;
 
@@ -93,7 +92,7 @@ final class WaitingCallers {
 
     /**
      * Adds a caller. It waits up to {@code waitNanos} for a message, and then up to its own timeout for the cluster.
-     * False when this object was given up, see {@link #retire}.
+     * Returns false if this object was retired; see {@link #retire}.
      */
     boolean enter(Caller<?> caller, long waitNanos) {
         return change(outside -> onEnter(caller, waitNanos, outside));
@@ -112,7 +111,7 @@ final class WaitingCallers {
         }
     }
 
-    /** Gives up this object if it has no callers and messages, so that deleted queues use no memory. */
+    /** Retires this object if it has no callers or messages, so that deleted queues use no memory. */
     synchronized boolean retire() {
         if (line.size == 0 && fetches.isEmpty() && handovers.isEmpty()) {
             retired = true;
@@ -122,11 +121,10 @@ final class WaitingCallers {
     }
 
     /**
-     * Handles an event, then serves the callers in line for whom nothing is in flight. False when this object was given
-     * up.
+     * Handles an event, then serves the callers that have nothing in flight. Returns false if this object was retired.
      *
-     * @param event changes the data, and adds to the list what must run outside the lock. Its {@code on...} method takes the
-     *     lock again, because {@code @GuardedBy} is not checked through a lambda
+     * @param event changes the state, and adds actions that must run outside the lock to the list. Its {@code on...}
+     *     method takes the lock again, because {@code @GuardedBy} is not checked through a lambda
      */
     private boolean change(Consumer<List<Runnable>> event) {
         var outside = new ArrayList<Runnable>(4);
@@ -142,23 +140,24 @@ final class WaitingCallers {
         for (Runnable each : outside) {
             try {
                 each.run();
-            } catch (RuntimeException | Error e) { // such as a missing thread: it does not affect the next caller
+            } catch (RuntimeException
+                    | Error e) { // such as a failure to create a thread; must not affect the next caller
                 LOG.error("a caller who waits for messages could not be served", e);
             }
         }
         return true;
     }
 
-    /** Call this when anything changed for the callers in line. Never blocks. */
+    /** Re-evaluates the waiting callers after any relevant change. Never blocks. */
     void next() {
         change(outside -> {});
     }
 
-    /** Begins a fetch, or a check for an empty queue, for the callers in line for whom nothing is in flight. */
+    /** Starts a fetch or an emptiness check for the callers that have nothing in flight. */
     @GuardedBy("this")
     private void advance(List<Runnable> outside) {
         noMemory = false;
-        // The messages of a cancelled fetch go back first: otherwise others would overtake them.
+        // Messages of a cancelled fetch must be returned first, or others would overtake them.
         if (!paused && fetches.cancelled == 0 && line.firstUncovered != null) {
             QueueFigures figures = consumers.backend.figures(queue);
             long there = Asking.ready(how, figures);
@@ -171,13 +170,16 @@ final class WaitingCallers {
         }
     }
 
-    /** Whether an answer will come soon, and serve more callers than a fetch now: that fetch is proposed after it. */
+    /**
+     * Returns whether to defer the next fetch, because a result is due soon that serves more callers than a new fetch
+     * would.
+     */
     @GuardedBy("this")
     private boolean gathers() {
         return line.size - line.covered < fetches.callers && !fetches.quiet();
     }
 
-    /** Covers as many callers as the fetches in flight are for. */
+    /** Adjusts the number of covered callers to match the fetches in flight. */
     @GuardedBy("this")
     private void cover(List<Runnable> outside) {
         while (line.covered < fetches.callers) {
@@ -197,7 +199,7 @@ final class WaitingCallers {
         }
     }
 
-    /** No fetch is in flight for this caller. */
+    /** Handles a caller that has no fetch in flight. */
     @GuardedBy("this")
     private void uncovered(Caller<?> caller, List<Runnable> outside) {
         Supplier<RuntimeException> why = caller.stopped;
@@ -210,10 +212,10 @@ final class WaitingCallers {
     }
 
     /**
-     * Proposes a fetch for the first callers in line without one.
+     * Proposes a fetch for the first uncovered callers.
      *
-     * @param there how many messages this member knows of. It may lag behind the others: so the fetch is for no more
-     *     callers, but asks for all that these want
+     * @param available the number of messages known to this member. It bounds the number of callers, but because the
+     *     member may lag, the fetch requests all that these callers want
      */
     @GuardedBy("this")
     private void propose(long there, long bytesThere, List<Runnable> outside) {
@@ -230,7 +232,7 @@ final class WaitingCallers {
             wanted += next.max;
         }
         var fetch = new Fetch(callers, line.lastNumber, now, deadline);
-        // Under the lock, so that fetches and returns are applied in the order in which they are noted here.
+        // Under the lock, so that fetches and returns are applied in the order in which they are recorded here.
         noMemory = !commands.submit(fetch, (int) Math.min(wanted, FetchCommands.LARGEST), most, bytesThere, this);
         if (noMemory) {
             return;
@@ -247,7 +249,9 @@ final class WaitingCallers {
         }));
     }
 
-    /** Checks, for callers that do not wait, whether there are messages that this replica does not know yet. */
+    /**
+     * Issues read barriers for non-waiting callers, in case there are messages that this replica has not applied yet.
+     */
     @GuardedBy("this")
     private void checkEmpty(List<Runnable> outside) {
         for (Caller<?> caller : notWaiting) {
@@ -265,7 +269,7 @@ final class WaitingCallers {
     private synchronized void onChecked(Caller<?> caller, @Nullable Throwable failure, List<Runnable> outside) {
         caller.checking = false;
         boolean empty = isEmpty();
-        if (line.isCovered(caller)) { // by a fetch that began since: it may serve the caller
+        if (line.isCovered(caller)) { // by a later fetch, which may serve the caller
             if (failure != null && caller.overdue) {
                 fail(caller, outOfTime(caller), outside);
             }
@@ -278,14 +282,14 @@ final class WaitingCallers {
         }
     }
 
-    /** Whether this replica shows no message, and none is on its way back. */
+    /** Returns whether this replica shows no message and none is being returned. */
     @GuardedBy("this")
     private boolean isEmpty() {
         return handovers.returning() + fetches.cancelled == 0
                 && Asking.ready(how, consumers.backend.figures(queue)) == 0;
     }
 
-    /** Handles the result of a fetch, which is null when it will never be known. May run on the replica's threads. */
+    /** Handles the result of a fetch, which is null if it will never be known. May run on the backend's threads. */
     void answered(Fetch fetch, @Nullable Result result) {
         if (result == null) {
             lost(fetch);
@@ -304,21 +308,23 @@ final class WaitingCallers {
             fetch.arrived = messages;
             serve(outside);
         } else {
-            handovers.putBack(messages, outside); // nobody needs them any more
+            handovers.putBack(messages, outside); // no caller needs them any more
         }
     }
 
-    /** Gives arrived messages to the first callers in line, in the order of the fetches. */
+    /** Distributes arrived messages to the callers at the head, in fetch order. */
     @GuardedBy("this")
     private void serve(List<Runnable> outside) {
         Fetch fetch = fetches.nextArrived();
         while (fetch != null && fetch.arrived != null) {
             give(fetch.arrived, fetch.lastCaller, outside);
-            // A fetch may find none because too many expired before the first that did not: then the next one goes on.
+            // A fetch can be empty because it hit too many expired messages. The next fetch then continues.
             if (fetch.arrived.isEmpty() && isEmpty()) {
                 for (Caller<?> caller : fetch.callers) {
                     if (!caller.waitedAfter(fetch.asked) && caller.stopped == null) {
-                        none(caller, outside); // else a message may have come before its wait ended: check again
+                        none(
+                                caller,
+                                outside); // otherwise a message may have arrived before its wait ended, so check again
                     }
                 }
             }
@@ -326,7 +332,10 @@ final class WaitingCallers {
         }
     }
 
-    /** Only to callers that were in line when the fetch was proposed: a later one may know of a purge since then. */
+    /**
+     * Serves only callers that were enqueued when the fetch was proposed, because a later caller may have observed a
+     * purge since.
+     */
     @GuardedBy("this")
     private void give(List<FetchedMessage> messages, long lastCaller, List<Runnable> outside) {
         int from = 0;
@@ -345,8 +354,8 @@ final class WaitingCallers {
     }
 
     /**
-     * Puts back messages that their caller received and did not use, and counts their memory again. False when this
-     * object was given up, see {@link #retire}.
+     * Returns messages that their caller did not use, and accounts for their memory again. The result is false if this
+     * object was retired; see {@link #retire}.
      *
      * @param done see {@link Returns#putBack}
      */
@@ -359,7 +368,7 @@ final class WaitingCallers {
 
     private void failed(Fetch fetch, Throwable failure) {
         if (failure instanceof CancellationException) {
-            return; // by fetches.cancelNeedless()
+            return; // by fetches.cancelUnneeded()
         }
         change(outside -> onFailed(fetch, failure, outside));
         if (failure instanceof NodeFailedException) {
@@ -372,7 +381,7 @@ final class WaitingCallers {
     private synchronized void onFailed(Fetch fetch, Throwable failure, List<Runnable> outside) {
         boolean unknown = failure instanceof OutcomeUnknownException;
         if (unknown) {
-            fetch.overdue = true; // it may still bring messages
+            fetch.overdue = true; // it may still return messages
         } else {
             fetches.settle(fetch, 0, outside);
             if (fetches.remove(fetch)) {
@@ -383,7 +392,7 @@ final class WaitingCallers {
         for (Caller<?> caller : fetch.callers) {
             boolean wantsToKnow = !caller.waits && caller.stopped == null && caller.due - fetch.deadline <= 0;
             if (failure instanceof NotAllowedException
-                    || (wantsToKnow && (unknown || !line.isCovered(caller)))) { // else another fetch may serve it
+                    || (wantsToKnow && (unknown || !line.isCovered(caller)))) { // otherwise another fetch may serve it
                 fail(caller, failure, outside);
             }
         }
@@ -407,8 +416,8 @@ final class WaitingCallers {
     }
 
     /**
-     * It will never be known whether the fetch removed messages: so as many callers fail as it was for, from the first
-     * in line on.
+     * Handles a fetch whose outcome will never be known. Fails as many callers from the head as the fetch was proposed
+     * for.
      */
     private void lost(Fetch fetch) {
         change(outside -> onLost(fetch, outside));
@@ -416,7 +425,7 @@ final class WaitingCallers {
 
     private synchronized void onLost(Fetch fetch, List<Runnable> outside) {
         fetches.settle(fetch, 0, outside);
-        if (fetches.remove(fetch)) { // else it was cancelled, or failed for sure
+        if (fetches.remove(fetch)) { // otherwise it was cancelled or definitely failed
             Caller<?> first = line.first;
             for (int left = fetch.callers.size();
                     left > 0 && first != null && first.number <= fetch.lastCaller;
@@ -428,7 +437,7 @@ final class WaitingCallers {
         }
     }
 
-    /** The caller wants no message any more: it has cancelled or completed its future. */
+    /** Withdraws a caller that has cancelled or completed its own future. */
     void leave(Caller<?> caller) {
         change(outside -> onLeave(caller, outside));
     }
@@ -439,7 +448,7 @@ final class WaitingCallers {
         }
     }
 
-    /** Removes a caller from the line; false if it is not there. */
+    /** Removes a caller from the wait queue. Returns false if it was not enqueued. */
     @GuardedBy("this")
     private boolean remove(Caller<?> caller) {
         if (!line.remove(caller)) {
@@ -468,8 +477,8 @@ final class WaitingCallers {
     }
 
     /**
-     * A caller whose wait is over wants an answer now. One whose time for the cluster is over fails, unless the replica
-     * will answer soon.
+     * A caller whose wait has expired now needs a result. One whose cluster timeout has expired fails, unless the
+     * backend is about to respond.
      */
     private void timeIsUp() {
         change(outside -> onTimeout(outside));
@@ -502,7 +511,10 @@ final class WaitingCallers {
                 : failures.notBegun(caller, handovers.returning() > 0, noMemory);
     }
 
-    /** Fails these callers at once, except those that a fetch in flight may serve: they fail if it does not. */
+    /**
+     * Fails the matching callers immediately, except those that an in-flight fetch may serve, which fail only if it
+     * does not.
+     */
     void stop(Predicate<Caller<?>> which, Supplier<RuntimeException> why) {
         change(outside -> onStop(which, why, outside));
     }
@@ -525,19 +537,19 @@ final class WaitingCallers {
         }
     }
 
-    /** Whether no messages are on their way to a caller or back. */
+    /** Returns whether no messages are being handed over or returned. */
     synchronized boolean quiet() {
         return handovers.isEmpty() && fetches.quiet();
     }
 
     /**
-     * Puts back messages that callers have not accepted yet because their threads are busy. Then these callers fail.
+     * Returns messages that callers have not yet accepted because their threads are busy, and then fails these callers.
      */
     void recall(Supplier<RuntimeException> why) {
         change(outside -> handovers.recall(why, () -> failures.unknown(why), outside));
     }
 
-    /** The replica gives no more answers: fails all callers. */
+    /** Fails all callers, because the backend no longer responds. */
     void abandon(Supplier<RuntimeException> why) {
         change(outside -> onAbandon(why, outside));
     }
@@ -551,7 +563,7 @@ final class WaitingCallers {
         handovers.abandon(() -> failures.unknown(why), outside);
     }
 
-    /** Messages that were removed, and neither handed to a caller yet nor put back. */
+    /** Returns the number of messages that were removed but not yet handed over or returned. */
     synchronized int inFlight() {
         return handovers.messages();
     }

@@ -1,28 +1,28 @@
 /**
  * Callers that wait for messages, and the takes and leases that serve them. The entry point is {@code LocalConsumers},
- * which keeps a line of {@code Caller}s for each queue and kind of request ({@code Asking}). Read in this order:
+ * which keeps a wait queue of {@code Caller}s for each queue and {@code FetchMode}. Read in this order:
  *
  * <ul>
- *   <li>{@code WaitingCallers}: one line, event by event. Its parts are {@code CallerLine} (who is next), {@code Fetches}
- *       (the commands in flight), {@code Deadlines}, {@code CallerFailures} (why a caller got nothing) and
- *       {@code Handovers} (messages that left the queue and have not reached a caller).
- *   <li>{@code FetchCommands}: builds a command within the memory limit ({@code FetchedBytes}), and turns its result into
- *       {@code FetchedMessage}s.
- *   <li>{@code Returns}: puts messages that reached no caller back in their old positions.
+ *   <li>{@code WaitingCallers}: the event handling for one wait queue. Its parts are {@code CallerQueue} (the order of
+ *       callers), {@code Fetches} (the commands in flight), {@code Deadlines}, {@code CallerFailures} (why a caller got
+ *       nothing) and {@code Handovers} (messages that left the queue and have not reached a caller).
+ *   <li>{@code FetchCommands}: builds a command within the memory limit ({@code FetchedBytes}), and turns its result
+ *       into {@code FetchedMessage}s.
+ *   <li>{@code Returns}: returns messages that reached no caller to their original positions.
  * </ul>
  *
- * <p>The backend's threads run this code, so it never blocks and never runs user code. Each line has one lock, under which
- * no future is completed.
+ * <p>The backend's threads run this code, so it never blocks and never runs user code. Each wait queue has one lock,
+ * under which no future is completed.
  *
  * <p>Invariants, and the tests that check them:
  *
  * <ul>
- *   <li>A taken message reaches one caller, or returns to its old position: {@code PutBackTest},
+ *   <li>A taken message reaches one caller, or returns to its original position: {@code PutBackTest},
  *       {@code WaitingCallersStressTest}, {@code CallersOfAClusterTest}.
- *   <li>Callers of one line are served in arrival order, and each gets an answer: {@code WaitingCallersTest},
+ *   <li>The callers of a wait queue are served in arrival order, and each gets a result: {@code WaitingCallersTest},
  *       {@code CrowdStressTest}, {@code CallersAtClosingTest}.
  *   <li>Both hold for any order of events: {@code CallersModelTest}.
- *   <li>No message overtakes one that is being put back, and none returns after a purge: {@code GivingUpStressTest}.
+ *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code GivingUpStressTest}.
  *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code LeasesOfAClusterTest}.
  * </ul>
  */

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of a worker: waits for its handlers, and interrupts those that take too long. Guarded by the worker, and each
- * method is called under its lock.
+ * The graceful shutdown of a worker: waits for its handlers, and interrupts those that exceed the drain timeout. All
+ * methods must be called under the worker's lock.
  *
  * @param <T> the payload type
  */
@@ -28,17 +28,19 @@ final class Draining<T> {
     private boolean begun;
     private boolean over;
 
-    /** Until when it waits, once it has begun. */
+    /** The drain deadline, set when draining starts. */
     private long ends;
 
-    /** @param runs those of the worker */
+    /**
+     * @param runs the worker's runs
+     */
     Draining(HandlingWorker<T> worker, Collection<HandlerRun<T>> runs, Duration longest) {
         this.worker = worker;
         this.runs = runs;
         this.longest = longest;
     }
 
-    /** The time for the handlers begins with the first call. */
+    /** Starts the drain timeout. Idempotent. */
     void begin() {
         if (!begun) {
             begun = true;
@@ -50,14 +52,14 @@ final class Draining<T> {
         return begun;
     }
 
-    /** Whether it has ended, and no handler runs but those that were given up. */
+    /** Returns whether draining has finished and only abandoned handlers are still running. */
     boolean isOver() {
         return over && runs.stream().allMatch(run -> run.givenUp);
     }
 
     /**
-     * The handler on this thread closes a worker, and is about to wait for other handlers. Those that close one, too,
-     * must not wait for it.
+     * Records that the handler on this thread is closing a worker and is about to wait for other handlers. Handlers
+     * that do the same must not wait for it, or they would deadlock.
      */
     void closesInHandler() {
         for (HandlerRun<T> run : runs) {
@@ -67,10 +69,10 @@ final class Draining<T> {
     }
 
     /**
-     * Waits for the handlers, whose leases are extended meanwhile, and for messages on their way.
+     * Waits for running handlers and in-flight lease requests. Leases are still extended in the meantime.
      *
-     * @param noneOnTheirWay whether no more messages can come
-     * @param inHandler whether a handler closes the worker
+     * @param intakeIdle whether no more messages can arrive
+     * @param inHandler whether a handler is closing the worker
      */
     void await(BooleanSupplier noneOnTheirWay, boolean inHandler) {
         runs.forEach(run -> run.exits = isInSystemExit(run.thread));
@@ -80,11 +82,11 @@ final class Draining<T> {
             try {
                 TimeUnit.NANOSECONDS.timedWait(worker, left);
             } catch (InterruptedException e) {
-                interrupted = true; // the handlers still have their time to finish
+                interrupted = true; // the handlers still get the full drain timeout
             }
             left = ends - System.nanoTime();
         }
-        for (HandlerRun<T> run : others(inHandler)) { // a handler that closes it keeps its message
+        for (HandlerRun<T> run : others(inHandler)) { // a handler that closes the worker keeps its message
             if (run.thread != null && !run.givenUp) {
                 LOG.warn("{} is still being handled after {}: its handler is interrupted", run, TimeText.of(longest));
                 run.thread.interrupt();
@@ -98,8 +100,8 @@ final class Draining<T> {
     }
 
     /**
-     * The handlers to wait for. A handler may close workers: then it waits neither for itself nor for another that does
-     * so, too.
+     * Returns the handlers to wait for. A handler that closes a worker waits neither for itself nor for other handlers
+     * that are closing one.
      */
     private List<HandlerRun<T>> others(boolean inHandler) {
         return runs.stream()
@@ -107,7 +109,7 @@ final class Draining<T> {
                 .toList();
     }
 
-    /** The handler that ends the JVM never returns, and programs close their node while the JVM ends. */
+    /** A handler that calls System.exit never returns, and applications close their node from a shutdown hook. */
     private static boolean isInSystemExit(@Nullable Thread thread) {
         return thread != null
                 && Stream.of(thread.getStackTrace())

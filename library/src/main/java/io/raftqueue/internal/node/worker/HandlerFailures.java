@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells of the failures of one worker's handlers: in the log, with some stack traces a minute, and to the program. */
+/**
+ * Reports the failures of a worker's handlers to the log, with rate-limited stack traces, and to the application's
+ * callback.
+ */
 final class HandlerFailures {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerFailures.class);
     private static final int TRACES_A_MINUTE = 10;
@@ -37,7 +40,9 @@ final class HandlerFailures {
         this.listener = listener;
     }
 
-    /** @param handled the messages of the handler: those that it settled have not failed, unless it settled all */
+    /**
+     * @param handled the handler's messages; those that it settled are not reported, unless it settled all of them
+     */
     void tell(List<? extends LeasedDelivery<?>> handled, Throwable cause) {
         QueueSettings settings = queue.settings();
         List<? extends LeasedDelivery<?>> open =
@@ -53,13 +58,13 @@ final class HandlerFailures {
                 if (listener != null) {
                     listener.accept(new HandlerFailure(queue.name(), delivery, cause, dead));
                 }
-            } catch (RuntimeException | Error e) { // users' exceptions and listeners may fail in any way
+            } catch (RuntimeException | Error e) { // user exceptions and listeners may fail in any way
                 LOG.warn("a failure of {} could not be reported: {}", delivery, Causes.textOf(e, e::toString));
             }
         }
     }
 
-    /** One line for each dead letter; the others only with a stack trace. */
+    /** Always logs a dead letter. Other failures are logged only within the stack trace rate limit. */
     private void log(String line, boolean dead, Throwable cause) {
         long others = 0;
         boolean traced;
@@ -97,7 +102,7 @@ final class HandlerFailures {
                                 : "after " + TimeText.of(delay(settings, delivery.deliveryCount())));
     }
 
-    /** The queue may make it up to a quarter shorter. */
+    /** Returns the backoff before jitter, which may shorten it by up to 25%. */
     private static Duration delay(QueueSettings settings, int deliveryCount) {
         long longest = settings.maxRetryDelay().toMillis();
         long delay = settings.retryDelay().toMillis();

@@ -29,7 +29,9 @@ final class HandlerLeases<T> {
     @GuardedBy("worker")
     private boolean scheduled;
 
-    /** @param runs those of the worker */
+    /**
+     * @param runs the worker's runs
+     */
     HandlerLeases(HandlingWorker<T> worker, Collection<HandlerRun<T>> runs, ScheduledExecutorService timer) {
 
         this.worker = worker;
@@ -39,8 +41,8 @@ final class HandlerLeases<T> {
     }
 
     /**
-     * Checks the leases four times in the shortest of them, and at least once a second. All
-     * workers check at the same moments, so that their extensions share log entries.
+     * Schedules a check at a quarter of the shortest lease, and at least once per second. Checks are aligned across
+     * workers so that their extensions share log entries.
      */
     void scheduleCheck() {
         synchronized (worker) {
@@ -56,14 +58,14 @@ final class HandlerLeases<T> {
                 long between = Math.max(SHORTEST_CHECK_NANOS, Math.min(LONGEST_CHECK_NANOS, shortest.getAsLong() / 4));
                 long wait = between - Math.floorMod(System.nanoTime(), between);
                 var unused = timer.schedule(this::check, wait, TimeUnit.NANOSECONDS);
-                scheduled = true; // not before: without memory for it, the next message tries again
+                scheduled = true; // set last: if scheduling runs out of memory, the next message retries
             }
         }
     }
 
     /**
-     * Extends, by one command, all leases of which a third is over. Gives back the messages that have waited too long
-     * for a thread: an executor may drop what it has no thread for.
+     * Extends, in one command, all leases of which a third has elapsed. Releases messages that have waited too long for
+     * a thread, because an executor may silently drop tasks.
      */
     private void check() {
         List<LeasedDelivery<T>> late = new ArrayList<>();

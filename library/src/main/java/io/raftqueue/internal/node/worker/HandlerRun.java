@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a worker's handler, with its messages, from their arrival until their settlement is known. Guarded by its
- * {@link HandlingWorker}.
+ * One invocation of a worker's handler, tracked from the arrival of its messages until their settlement is known.
+ * Guarded by its {@link HandlingWorker}.
  *
  * @param <T> the payload type
  */
@@ -16,42 +16,45 @@ final class HandlerRun<T> implements Runnable {
 
     private final HandlingWorker<T> worker;
 
-    /** Not empty. Changes only until its handler begins. */
+    /** Never empty. Does not change once the handler has started. */
     List<LeasedDelivery<T>> messages = new ArrayList<>(1);
 
-    /** How many more messages it may get. */
+    /** How many more messages the batch can hold. */
     int room;
 
-    /** Of their payloads. */
+    /** The total payload size. */
     long bytes;
 
-    /** Of how many messages the settlement is known, or was never tried. */
+    /** The number of messages whose settlement is known or will not be attempted. */
     int settled;
 
     private final long came = System.nanoTime();
     private long begun;
 
-    /** The thread of its handler, while that runs. */
+    /** The handler's thread while it runs. */
     @Nullable
     Thread thread;
 
-    /** Asks for the thread of its handler. */
+    /** The thread that submitted this run to the executor. */
     @Nullable
     Thread asks;
 
-    /** Whether its handler has ended. */
+    /** Whether the handler has returned. */
     boolean handled;
 
-    /** Whether nothing more is to be done for it. */
+    /** Whether this run needs no further work. */
     boolean over;
 
-    /** Its handler closes a worker, this one or another. */
+    /** Whether the handler is closing this or another worker. */
     boolean closes;
 
-    /** The worker closed and no longer waits for it: its handler was interrupted, once, and may clean up. */
+    /**
+     * Whether the worker closed and stopped waiting for this run. The handler was interrupted once and may still clean
+     * up.
+     */
     boolean givenUp;
 
-    /** Its handler ends the JVM, and so never returns. */
+    /** Whether the handler is exiting the JVM, and so never returns. */
     boolean exits;
 
     HandlerRun(HandlingWorker<T> worker, LeasedDelivery<T> first, int room) {
@@ -68,8 +71,8 @@ final class HandlerRun<T> implements Runnable {
     }
 
     /**
-     * Whether this message can be handled and settled together with its own: there is room in memory, and the queue was not
-     * made anew between them.
+     * Returns whether the message can join this batch: it must fit, and the queue must not have been recreated in
+     * between.
      */
     boolean takes(LeasedDelivery<T> other) {
         return room > 0
@@ -77,7 +80,7 @@ final class HandlerRun<T> implements Runnable {
                 && messages.get(0).queueUid() == other.queueUid();
     }
 
-    /** Since when it has messages, in nanoseconds. */
+    /** Returns the nanoseconds since the first message arrived. */
     long age() {
         return System.nanoTime() - came;
     }
@@ -87,7 +90,7 @@ final class HandlerRun<T> implements Runnable {
         worker.run(this);
     }
 
-    /** Its handler begins on this thread, with those messages that nobody else may have by now. False if there are none. */
+    /** Starts the run on this thread, dropping deliveries that have become stale. Returns false if none is left. */
     boolean begin() {
         List<LeasedDelivery<T>> own =
                 messages.stream().filter(each -> !each.hasEnded()).toList();
@@ -100,7 +103,7 @@ final class HandlerRun<T> implements Runnable {
         return true;
     }
 
-    /** Whether to extend its leases: its handler runs, or waits for a thread. */
+    /** Returns whether the leases should be extended: the handler is running or waiting for a thread. */
     boolean needsLeases(long now) {
         return (waits() || thread != null) && !givenUp && hasTime(now);
     }
@@ -109,7 +112,7 @@ final class HandlerRun<T> implements Runnable {
         return now - (waits() ? came : begun) < Calls.nanos(worker.options.maxRun());
     }
 
-    /** Whether it waits for a thread. */
+    /** Returns whether this run is waiting for a thread. */
     boolean waits() {
         return begun == 0 && !over;
     }

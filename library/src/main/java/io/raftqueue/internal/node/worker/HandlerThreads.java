@@ -12,12 +12,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs handlers on the user's executor, or else on threads of their own: virtual ones if the JVM has them. */
+/**
+ * Runs handlers on the user's executor, or else on the worker's own threads, which are virtual if the JVM supports
+ * them.
+ */
 final class HandlerThreads implements AutoCloseable {
     private final Executor executor;
     private final @Nullable ExecutorService own;
 
-    /** @param most handlers that run at a time */
+    /**
+     * @param concurrency the maximum number of concurrent handlers
+     */
     HandlerThreads(String name, int most, @Nullable Executor given) {
         if (given == null) {
             ExecutorService threads = threads(name, most);
@@ -31,7 +36,7 @@ final class HandlerThreads implements AutoCloseable {
 
     private static ExecutorService threads(String name, int most) {
         String each = "raftqueue-" + name + "-handler-";
-        try { // from Java 21 on
+        try { // Java 21 and later
             Class<?> builder = Class.forName("java.lang.Thread$Builder");
             Object named = builder.getMethod("name", String.class, long.class)
                     .invoke(Thread.class.getMethod("ofVirtual").invoke(null), each, 1L);
@@ -40,7 +45,7 @@ final class HandlerThreads implements AutoCloseable {
                     .invoke(null, builder.getMethod("factory").invoke(named));
         } catch (ReflectiveOperationException | ClassCastException e) {
             AtomicInteger count = new AtomicInteger();
-            // With a queue, the thread that ended a handler begins the next one, and no other thread has to wake up.
+            // With a task queue, the thread that finishes a handler starts the next one, which avoids a wakeup.
             var threads = new ThreadPoolExecutor(
                     most,
                     most,
@@ -53,7 +58,9 @@ final class HandlerThreads implements AutoCloseable {
         }
     }
 
-    /** @param refused called when the task will not run, as when there is no memory for a thread */
+    /**
+     * @param onRejected called if the task will not run, for example because no thread can be created
+     */
     void execute(Runnable task, Consumer<Throwable> refused) {
         try {
             executor.execute(task);
@@ -62,7 +69,7 @@ final class HandlerThreads implements AutoCloseable {
         }
     }
 
-    /** From now on, up to {@code most} handlers run at a time; those that run go on. */
+    /** Changes the concurrency limit. Running handlers are not affected. */
     void resize(int most) {
         if (own instanceof ThreadPoolExecutor pool) { // virtual threads have no limit
             if (most < pool.getCorePoolSize()) {

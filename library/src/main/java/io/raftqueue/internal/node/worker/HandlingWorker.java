@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leases messages for free handlers, and settles each message when its handler ends. Each call of the handler is a
- * {@link HandlerRun}, from the arrival of its messages until their settlement is known. The next messages are leased while the
- * last ones are settled, so that a handler does not wait for two commits each time. So a worker has at most twice as many
- * messages as it may handle at a time.
+ * Leases messages for free handler slots, and settles each message when its handler returns. Each invocation is tracked
+ * as a {@link HandlerRun}. Leasing the next messages overlaps with settling the previous ones, so that a handler does
+ * not wait for two commits per message. A worker therefore holds at most twice as many messages as it can process
+ * concurrently.
  *
  * @param <T> the payload type
  */
@@ -48,10 +48,10 @@ final class HandlingWorker<T> implements Worker {
     @GuardedBy("this")
     private final Set<HandlerRun<T>> runs = new LinkedHashSet<>();
 
-    /** Done when it was closed and its handlers have ended, or when the node has failed. */
+    /** Completes when the worker is closed and its handlers have finished, or when the node fails. */
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
-    /** How many runs were handled and are being settled. */
+    /** The number of runs that were handled and are being settled. */
     @GuardedBy("this")
     private int handled;
 
@@ -74,12 +74,12 @@ final class HandlingWorker<T> implements Worker {
         this.draining = new Draining<>(this, runs, options.drain());
     }
 
-    /** Asks for messages if handlers are free. */
+    /** Requests messages if there are free slots. */
     void ask() {
         intake.ask();
     }
 
-    /** How many more handlers may begin, if {@code most} run at a time. */
+    /** Returns how many more handlers may start under the given concurrency limit. */
     synchronized int free(int most) {
         return Math.min(most - running(), 2 * most - runs.size());
     }
@@ -98,7 +98,7 @@ final class HandlingWorker<T> implements Worker {
         if (!begin(run)) {
             return;
         }
-        if (run.asks == Thread.currentThread()) { // the user's executor runs it here: others must not wait for it
+        if (run.asks == Thread.currentThread()) { // the user's executor runs it inline, which must not block other runs
             intake.passOnElsewhere();
         }
         Settlement outcome = handle(run);
@@ -107,7 +107,7 @@ final class HandlingWorker<T> implements Worker {
         intake.free();
     }
 
-    /** False if the worker was closed or paused, and has released it, or if another one may have its messages by now. */
+    /** Returns false if the run was released by a close or pause, or if all its deliveries are stale. */
     private boolean begin(HandlerRun<T> run) {
         synchronized (this) {
             if (run.over) {
@@ -128,39 +128,39 @@ final class HandlingWorker<T> implements Worker {
             work.handler().handle(queue.together(run.messages));
             boolean interrupted = Thread.currentThread().isInterrupted() && !before;
             if (interrupted && run.messages.stream().anyMatch(each -> !each.isSettled())) {
-                // Textbooks set the flag again, and return.
+                // The standard idiom restores the interrupt flag and returns.
                 throw new InterruptedException("the handler was interrupted");
             }
             return Settlement.ack();
-        } catch (Throwable e) { // other languages throw what is neither an Exception nor an Error
-            if (!isGivenUp(run)) { // else close() has told of it
+        } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
+            if (!isGivenUp(run)) { // otherwise close() has already logged it
                 failures.tell(run.messages, e);
             }
             return Settlement.nack(Causes.textOf(e, e::toString));
         }
     }
 
-    /** The handler has ended; true when {@link #close()} no longer waited for it. */
+    /** Records that the handler has returned. Returns true if {@link #close()} had abandoned it. */
     private synchronized boolean end(HandlerRun<T> run) {
         run.thread = null;
         workers.handlers.remove(Thread.currentThread());
         run.handled = true;
         handled++;
         if (run.givenUp) {
-            boolean interrupted = Thread.interrupted(); // an executor must not see the interrupt
+            boolean interrupted = Thread.interrupted(); // do not leak the interrupt to the executor
             LOG.debug("{} ended, interrupted: {}", run, interrupted);
         } else if (run.asks == Thread.currentThread()) {
-            // The user's executor ran it on a thread of this library, which passes on other messages next.
+            // The user's executor ran it inline on a library thread, which goes on to dispatch other messages.
             boolean unused = Thread.interrupted();
         }
         return run.givenUp;
     }
 
-    /** There is no thread for it now: releases the message, because another worker may have one. */
+    /** Releases the messages of a run that got no thread, because another worker may have one. */
     void refused(HandlerRun<T> run, Object why) {
         synchronized (this) {
             if (!run.waits()) {
-                return; // the worker was closed, and has released it; or it has just begun
+                return; // already released by a close, or just started
             }
             release(run);
         }
@@ -174,14 +174,14 @@ final class HandlingWorker<T> implements Worker {
         settling.settle(run, run.messages, Settlement.release());
     }
 
-    /** No handler will get it. */
+    /** Ensures that no handler gets this run. */
     @GuardedBy("this")
     private void release(HandlerRun<T> run) {
         run.over = true;
         intake.forget(run);
     }
 
-    /** So many messages of it are settled, or never will be. */
+    /** Records that this many messages of the run are settled, or never will be. */
     void settled(HandlerRun<T> run, int messages) {
         boolean all;
         synchronized (this) {
@@ -193,7 +193,7 @@ final class HandlingWorker<T> implements Worker {
         }
     }
 
-    /** Nothing more is to be done for it: its place is free. */
+    /** Finishes the run and frees its slot. */
     void over(HandlerRun<T> run) {
         synchronized (this) {
             run.over = true;
@@ -206,7 +206,7 @@ final class HandlingWorker<T> implements Worker {
         intake.free();
     }
 
-    /** No more messages will come. */
+    /** Records that no more messages will arrive. */
     synchronized void noMore() {
         closed = true;
     }
@@ -249,10 +249,7 @@ final class HandlingWorker<T> implements Worker {
         return intake.concurrency();
     }
 
-    /**
-     * Leases nothing more, and releases messages that no handler has begun. The time for the others to finish begins
-     * with the first call.
-     */
+    /** Stops leasing, and releases messages whose handler has not started. The first call starts the drain timeout. */
     void stop() {
         synchronized (this) {
             draining.begin();
@@ -269,7 +266,9 @@ final class HandlingWorker<T> implements Worker {
         releaseUnbegun(all);
     }
 
-    /** @param which some of {@link #runs} */
+    /**
+     * @param candidates a subset of {@link #runs}
+     */
     void releaseUnbegun(Collection<HandlerRun<T>> which) {
         List<HandlerRun<T>> unbegun = new ArrayList<>();
         synchronized (this) {
@@ -303,7 +302,7 @@ final class HandlingWorker<T> implements Worker {
         draining.await(intake::isQuiet, inHandler);
     }
 
-    /** Tells the node to forget this worker, once it is stopped and its last handler has ended. */
+    /** Deregisters this worker from the node once it is stopped and its last handler has returned. */
     private void forget() {
         boolean isOver;
         boolean isEmpty;
@@ -324,7 +323,7 @@ final class HandlingWorker<T> implements Worker {
         var stop = new Thread(workers.closeNode, "raftqueue-" + workers.nodeId + "-shutdown");
         try {
             Runtime.getRuntime().addShutdownHook(stop);
-        } catch (IllegalStateException e) { // the JVM is being stopped
+        } catch (IllegalStateException e) { // the JVM is already shutting down
             workers.closeNode.run();
         }
         try {

@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leases messages for the free handlers of one worker, and passes them to threads.
+ * Leases messages for a worker's free slots, and dispatches them to handler threads.
  *
  * @param <T> the payload type
  */
@@ -28,7 +28,7 @@ final class Intake<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Intake.class);
     private static final long PAUSE_MILLIS = 200;
 
-    /** Only people can change what a token allows. */
+    /** A longer delay after an authorization failure, which only an operator can fix. */
     private static final long REFUSED_MILLIS = 2_000;
 
     /** A request for messages. */
@@ -36,7 +36,7 @@ final class Intake<T> {
         final int messages;
         final CompletableFuture<Deliveries<T>> answer;
 
-        /** Whether its messages are not wanted any more. */
+        /** Whether its messages are no longer wanted. */
         boolean recalled;
 
         Ask(int messages, long waitNanos) {
@@ -50,27 +50,27 @@ final class Intake<T> {
     private final ScheduledExecutorService timer;
     private final HandlerThreads threads;
 
-    /** Passes handlers to their threads. Users' callbacks may block the node's own executor. */
+    /** Dispatches runs to handler threads. User callbacks may block the node's own executor. */
     private final Executor answers;
 
     @GuardedBy("worker")
     private final Set<Ask> asked = new LinkedHashSet<>();
 
-    /** Messages for which no thread was asked for yet. */
+    /** Messages that have not been submitted to a thread yet. */
     @GuardedBy("worker")
     private final UnbegunMessages<T> arrived;
 
     private final LimitedWarnings refusals = new LimitedWarnings(1, LOG::warn);
 
-    /** How many handlers run at a time. */
+    /** The maximum number of concurrent handlers. */
     @GuardedBy("worker")
     private int concurrency;
 
-    /** Whether it was told to pause. */
+    /** Whether the user has paused the worker. */
     @GuardedBy("worker")
     private boolean paused;
 
-    /** Whether it waits for a moment after a failure. */
+    /** Whether the intake is backing off after a failure. */
     @GuardedBy("worker")
     private boolean waits;
 
@@ -91,13 +91,14 @@ final class Intake<T> {
     }
 
     /**
-     * Asks for as many messages as handlers are free. While a request is open, it asks again only when a quarter of all
-     * handlers are free: so an idle worker has few waiting callers, and a busy one does not ask for one message at a
-     * time. For batches, only one request is open. While a batch waits for more messages, the request ends with that wait.
+     * Requests messages for the free slots. While a request is in flight, another is sent only when a quarter of the
+     * slots are free, so that an idle worker has few waiting callers and a busy one does not lease one message at a
+     * time. A batch worker has only one request in flight, which ends with the fill time of the current batch.
      */
     void ask() {
         askForMore();
-        // Only now: if the time of a batch was over by then, no request ends with it, and nothing else would begin it.
+        // Checked last: if the fill time had already elapsed, no request times out with it and nothing else would start
+        // the batch.
         if (hasNext()) {
             passOnElsewhere();
         }
@@ -143,7 +144,7 @@ final class Intake<T> {
         }
     }
 
-    /** Passes messages to their threads, in order, and asks for more. */
+    /** Dispatches messages to handler threads in order, and requests more. */
     private void passOn() {
         for (HandlerRun<T> next = next(); next != null; next = next()) {
             HandlerRun<T> run = next;
@@ -165,12 +166,12 @@ final class Intake<T> {
         }
     }
 
-    /** As {@link #passOn}, but a user's executor may run handlers on the thread that calls it. */
+    /** Runs {@link #dispatch} on another thread, because a user's executor may run handlers inline. */
     void passOnElsewhere() {
         answers.execute(this::passOn);
     }
 
-    /** A handler is free. */
+    /** Called when a slot becomes free. */
     void free() {
         boolean wait;
         synchronized (worker) {
@@ -185,7 +186,7 @@ final class Intake<T> {
 
     private void failed(Throwable failure) {
         if (Settling.isForGood(failure)) {
-            worker.noMore(); // those that run are settled if possible
+            worker.noMore(); // running handlers are still settled if possible
             return;
         }
         boolean refused = failure instanceof NotAllowedException;
@@ -255,25 +256,25 @@ final class Intake<T> {
         }
     }
 
-    /** Gives back what no handler has begun, also what is on its way here. */
+    /** Releases all messages whose handler has not started, including those in flight. */
     void recall() {
         List<Ask> asking;
         synchronized (worker) {
             asking = List.copyOf(asked);
             asking.forEach(each -> each.recalled = true);
         }
-        asking.forEach(each -> each.answer.cancel(false)); // its messages are put back, unless they have just come
+        asking.forEach(each -> each.answer.cancel(false)); // returns their messages, unless they have just arrived
         worker.releaseUnbegun();
     }
 
-    /** The run is given back. */
+    /** Removes a run that is being released. */
     void forget(HandlerRun<T> run) {
         synchronized (worker) {
             arrived.remove(run);
         }
     }
 
-    /** Whether nothing is on its way here. */
+    /** Returns whether no request is in flight. */
     boolean isQuiet() {
         synchronized (worker) {
             return asked.isEmpty();

@@ -17,7 +17,7 @@ public interface LeasedDelivery<T> extends Delivery<T> {
     /**
      * An attempt to settle deliveries.
      *
-     * @param done completes with the stale ones; fails if none was settled, or if that is not known
+     * @param done completes with the stale deliveries; fails if none was settled or the outcome is unknown
      */
     record Attempt<T>(Settlement how, CompletableFuture<List<LeasedDelivery<T>>> done) {}
 
@@ -33,7 +33,7 @@ public interface LeasedDelivery<T> extends Delivery<T> {
     /** Whether a settlement was submitted for it. */
     boolean isSettled();
 
-    /** Whether it is known that no command for this delivery has an effect any more. */
+    /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */
     boolean hasEnded();
 
     /** The last attempt to settle it, unless that was an ack with sends. */

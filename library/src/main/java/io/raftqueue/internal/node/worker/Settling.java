@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Settles the messages of one worker, and tries again as long as that may help. A retry is safe. It also works after the
- * end of the lease, until the message is delivered again.
+ * Settles a worker's messages, retrying transient failures. Retries are safe, and still succeed after the lease has
+ * expired, until the message is redelivered.
  *
  * @param <T> the payload type
  */
@@ -35,10 +35,11 @@ final class Settling<T> {
     }
 
     /**
-     * The handler has ended: settles in one step what it did not settle, and waits for what it did, as the answers may still
-     * be on the way.
+     * Called when the handler has returned. Atomically settles the messages that it did not settle, and awaits its own
+     * settlements, which may still be in flight.
      *
-     * @param cutOff whether it was interrupted, and nobody waited for it: what it did not settle is delivered again
+     * @param abandoned whether the handler was interrupted and abandoned, in which case its unsettled messages are left
+     *     to be redelivered
      */
     void settle(HandlerRun<T> run, Settlement outcome, boolean cutOff) {
         boolean returned = outcome.kind() == Settlement.Kind.ACK;
@@ -64,12 +65,16 @@ final class Settling<T> {
         }
     }
 
-    /** @param together from the same life of the queue */
+    /**
+     * @param batch deliveries with the same queue uid
+     */
     void settle(HandlerRun<T> run, List<LeasedDelivery<T>> together, Settlement how) {
         await(run, together, Calls.begin(() -> worker.queue.settle(together, how)), how);
     }
 
-    /** @param how to try it again if {@code attempt} fails */
+    /**
+     * @param settlement the settlement to retry with if {@code attempt} fails
+     */
     private void await(
             HandlerRun<T> run,
             List<LeasedDelivery<T>> together,
@@ -79,7 +84,7 @@ final class Settling<T> {
             Throwable cause = failure == null ? null : Causes.unwrapped(failure);
             boolean again = cause instanceof RaftQueueException e
                     ? e.retry() != RaftQueueException.Retry.USELESS && !isForGood(cause)
-                    : cause instanceof VirtualMachineError; // such as a moment without memory
+                    : cause instanceof VirtualMachineError; // such as a transient OutOfMemoryError
             if (again && !worker.isGivenUp(run)) {
                 var unused = timer.schedule(() -> settle(run, together, how), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
                 return;
@@ -102,7 +107,7 @@ final class Settling<T> {
         }
     }
 
-    /** Whether the node gives no more answers after this failure. */
+    /** Returns whether the node serves no more requests after this failure. */
     static boolean isForGood(Throwable failure) {
         return failure instanceof ClosedException || failure instanceof NodeFailedException;
     }

@@ -9,7 +9,7 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The messages of one worker that have no thread yet, divided among calls of its handler. Guarded by the worker.
+ * A worker's messages that have no thread yet, grouped into handler runs. Guarded by the worker.
  *
  * @param <T> the payload type
  */
@@ -31,14 +31,14 @@ final class UnbegunMessages<T> {
         return work.most() > 1;
     }
 
-    /** How many calls of the handler wait. */
+    /** Returns the number of pending runs. */
     int size() {
         return runs.size();
     }
 
     /**
-     * Adds messages to the call that is being filled, or to new ones, and returns these. A message whose failure would make
-     * it a dead letter has a call for itself: else one bad message would make dead letters of its neighbours.
+     * Adds messages to the run that is being filled or to new runs, and returns the new runs. A message on its last
+     * attempt gets a run of its own, so that a poison message cannot dead-letter the rest of its batch.
      */
     List<HandlerRun<T>> add(Deliveries<T> deliveries) {
         QueueSettings settings = batches() ? queue.settings() : QueueSettings.DEFAULTS;
@@ -58,23 +58,23 @@ final class UnbegunMessages<T> {
         return made;
     }
 
-    /** Whether the last call waits for more messages. */
+    /** Returns whether the last run is waiting for more messages. */
     private boolean fills() {
         HandlerRun<T> last = runs.peekLast();
         return last != null && last.room > 0 && last.age() < work.fillNanos();
     }
 
-    /** How long the last call still waits for more; forever if there is none that does. */
+    /** Returns the remaining fill time of the last run, or forever if no run is being filled. */
     long fillNanos() {
         return fills() ? Math.max(1, work.fillNanos() - runs.getLast().age()) : FOREVER;
     }
 
-    /** How many messages there is room for, with so many free handlers. */
+    /** Returns how many messages can be accepted, given the number of free slots. */
     int wanted(int free) {
         return free < 0 ? 0 : free * work.most() + (fills() ? runs.getLast().room : 0);
     }
 
-    /** Whether there is a call of the handler that does not wait for more messages. */
+    /** Returns whether a run is ready to be dispatched. */
     boolean hasNext() {
         return runs.size() > (fills() ? 1 : 0);
     }

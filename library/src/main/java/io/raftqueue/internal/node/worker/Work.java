@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * What a worker does with its messages.
+ * A worker's handler and its batching parameters.
  *
- * @param most how many messages the handler gets at once
- * @param fillNanos how long it waits for them after the first
+ * @param maxBatchSize the maximum number of messages per invocation
+ * @param fillNanos how long to wait for more messages after the first
  * @param <T> the payload type
  */
 public record Work<T>(int most, long fillNanos, BatchHandler<T> handler) {

@@ -22,9 +22,10 @@ public interface WorkSource<T> {
     QueueSettings settings();
 
     /**
-     * Leases up to {@code max} messages, each a {@link LeasedDelivery}. Cancelling the future returns them to the queue.
+     * Leases up to {@code max} messages, each a {@link LeasedDelivery}. Cancelling the future returns them to the
+     * queue.
      *
-     * @param answers completes the future
+     * @param completionExecutor completes the future
      */
     CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor answers);
 

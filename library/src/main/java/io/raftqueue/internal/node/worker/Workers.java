@@ -66,7 +66,7 @@ public final class Workers {
         return worker;
     }
 
-    /** The worker is closed, and its last handler has ended. */
+    /** Called when the worker is closed and its last handler has returned. */
     void remove(HandlingWorker<?> worker) {
         owners.remove(worker);
     }
