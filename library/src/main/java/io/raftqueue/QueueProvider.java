@@ -9,9 +9,8 @@ import java.util.List;
  * to it. Code that only sends and receives should depend on this interface, so that it runs with either.
  *
  * <pre>{@code
- * Worker startShipping(QueueProvider queues) {
- *     return queues.queue("orders", Order.class).subscribe(8, delivery -> ship(delivery.payload()));
- * }
+ * QueueProvider queues = RaftNode.temporary(); // or RaftQueueClient.builder()...open()
+ * Worker worker = queues.queue("orders", Order.class).subscribe(8, delivery -> ship(delivery.payload()));
  * }</pre>
  *
  * <p>Implementations are thread-safe.
