@@ -8,18 +8,18 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Whether the access files of all members say the same. Each node reads its own, so copies can drift apart. */
+/** Checks that all members have the same access file. Each node reads its own copy, so the copies can drift apart. */
 final class AccessFiles {
     private static final String DIGEST = "access_digest";
 
     private AccessFiles() {}
 
-    /** Asks the members that {@code seenBy} reaches. Returns null if there is nothing to say. */
+    /** Queries the members that {@code seenBy} can reach. Returns a warning, or null if no file differs. */
     static @Nullable String difference(NodeClient client, JsonNode seenBy, JsonNode members)
             throws InterruptedException {
         String digest = seenBy.path(DIGEST).asText("");
         if (digest.isEmpty()) {
-            return null; // the node needs no tokens
+            return null; // the node does not require tokens
         }
         var digests = new TreeMap<String, String>();
         String own = seenBy.path("id").asText();
@@ -37,14 +37,17 @@ final class AccessFiles {
                         digests.put(member.path("id").asText(), "refuses this token");
                     }
                 } catch (IOException | IllegalArgumentException e) {
-                    // Not to be reached from this machine. The node may still serve others, and the table shows it.
+                    // Unreachable from this machine. The node may still serve other clients, and the table shows its
+                    // state.
                 }
             }
         }
         return difference(own, digests);
     }
 
-    /** @param digests by the ids of the members; empty for one without a file */
+    /**
+     * @param digests the digest of each member's file, by member id; empty for a member without a file
+     */
     static @Nullable String difference(String own, Map<String, String> digests) {
         String digest = digests.getOrDefault(own, "");
         String others = digests.entrySet().stream()

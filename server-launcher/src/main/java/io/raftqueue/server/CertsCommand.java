@@ -26,18 +26,18 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Makes the certificates of a cluster, and says how to use them. */
+/** Issues the certificates of a cluster and prints how to use them. */
 @Command(
         name = "certs",
         customSynopsis = "queue certs -cluster=NAME ID=HOST[,HOST...] ...",
-        description = "Make a certificate for each node, which is valid for two years, and a CA that signs them, unless"
-                + " there is one. Again with the same line, it renews them.",
+        description = "Issue a certificate for each node, valid for two years. Creates a CA if there is none. Run the "
+                + "same command again to renew the certificates.",
         footer = {
             "",
-            "ID is the node's -id. HOST is how clients and other nodes reach it: DNS names or IP addresses.",
-            "Each certificate also holds on its own machine, for localhost.",
+            "ID is the node's -id. HOST is a DNS name or IP address that clients and other nodes connect " + "to.",
+            "Each certificate is also valid for localhost.",
             "",
-            "Exit codes: 0 when all are written; 1 when a file cannot be used; 2 for a wrong command line."
+            "Exit codes: 0 on success; 1 if a file cannot be used; 2 on a usage error."
         })
 final class CertsCommand implements Callable<Integer> {
     private static final List<Host> OWN_MACHINE =
@@ -47,16 +47,16 @@ final class CertsCommand implements Callable<Integer> {
     @Option(
             names = {"-cluster", "--cluster"},
             paramLabel = "NAME",
-            description = "Name of the cluster. Its certificates are worth nothing in another one.")
+            description = "Cluster name. The certificates are valid only in this cluster.")
     private String cluster = "";
 
     @Option(
             names = {"-dir", "--dir"},
             paramLabel = "DIR",
-            description = "Where the files are. Default: certs.")
+            description = "Certificate directory. Default: certs.")
     private String directory = "certs";
 
-    @Parameters(arity = "0..*", paramLabel = "ID=HOST", description = "A node, and how others reach it.")
+    @Parameters(arity = "0..*", paramLabel = "ID=HOST", description = "A node id and its host names or IP addresses.")
     private List<String> given = List.of();
 
     @Spec
@@ -68,14 +68,15 @@ final class CertsCommand implements Callable<Integer> {
         String example = String.join(" ", given.isEmpty() ? List.of("node01=queue1.internal") : given);
         if (cluster.isBlank()) {
             throw CommandFailure.usage(
-                    "-cluster is missing: give the cluster any name, as in queue certs -cluster=shop " + example);
+                    "-cluster is missing: choose a name for the cluster, as in queue certs -cluster=shop " + example);
         }
         if (!Name.isValid(cluster)) {
             throw CommandFailure.usage("-cluster=" + cluster
-                    + " cannot be a name: use 1 to 128 of the letters A-Z a-z, digits, dot, dash and underscore");
+                    + " is not a valid name: use 1 to 128 of the letters A-Z a-z, digits, dot, dash and "
+                    + "underscore");
         }
         if (nodes.isEmpty()) {
-            throw CommandFailure.usage("no node is named: write queue certs -cluster=" + cluster + " " + example
+            throw CommandFailure.usage("no nodes specified: use queue certs -cluster=" + cluster + " " + example
                     + " node02=queue2.internal");
         }
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
@@ -102,7 +103,7 @@ final class CertsCommand implements Callable<Integer> {
             out.flush();
             return 0;
         } catch (IllegalStateException | IOException e) {
-            throw CommandFailure.runtime("no certificates for " + cluster + ": " + CommandFailure.oneLine(e));
+            throw CommandFailure.runtime("cannot issue certificates for " + cluster + ": " + CommandFailure.oneLine(e));
         }
     }
 
@@ -119,30 +120,29 @@ final class CertsCommand implements Callable<Integer> {
         }
     }
 
-    /** Takes the value of -members, too. Its ports mean nothing here. */
+    /** Parses the node arguments. Also accepts the value of -members, whose ports are ignored. */
     private static Map<String, List<Host>> nodes(List<String> arguments) {
         var nodes = new LinkedHashMap<String, List<Host>>();
         List<Host> hosts = new ArrayList<>();
         for (String argument : arguments) {
             for (String part : argument.split("[,;\\s]+", -1)) {
-                if (part.isEmpty()) { // a comma at the end
+                if (part.isEmpty()) { // trailing comma
                     continue;
                 }
                 int equals = part.indexOf('=');
                 if (equals >= 0) {
                     String id = part.substring(0, equals);
                     if (!Settings.isId(id) || id.equalsIgnoreCase("ca")) {
-                        throw CommandFailure.usage(
-                                "'" + id + "' cannot be the -id of a node: write node01=queue1.internal");
+                        throw CommandFailure.usage("'" + id + "' is not a valid node id: write node01=queue1.internal");
                     }
                     hosts = new ArrayList<>();
                     if (nodes.put(id, hosts) != null) {
-                        throw CommandFailure.usage(id + " is there twice: write its names in one, as in " + id
-                                + "=queue1.internal,10.0.0.1");
+                        throw CommandFailure.usage(
+                                id + " is listed twice: combine its hosts, as in " + id + "=queue1.internal,10.0.0.1");
                     }
                 } else if (nodes.isEmpty()) {
                     throw CommandFailure.usage(
-                            "'" + part + "' is no node: write its -id before it, as in node01=" + part);
+                            "'" + part + "' has no node id: put the -id first, as in node01=" + part);
                 }
                 hosts.add(host(part.substring(equals + 1)));
             }

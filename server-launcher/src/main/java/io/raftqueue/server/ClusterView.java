@@ -17,11 +17,11 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole cluster at one moment.
+ * A point-in-time view of a whole cluster.
  *
- * @param members as the node that answered sees them
- * @param stats of that node
- * @param nodes what each member says of itself, by its id; a member that gave no answer is not there
+ * @param members the members as seen by the node that responded
+ * @param stats the stats of that node
+ * @param nodes the state that each member reports, by id; members that did not respond are absent
  */
 record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String, Node> nodes) {
     private static final long PATIENCE_MILLIS = 2_000;
@@ -29,11 +29,11 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
     private static final String BUILD = PREFIX + "build_info{version=\"";
 
     /**
-     * What a node says of itself.
+     * The state that a node reports.
      *
-     * @param notReady why it does not serve; null if it does
-     * @param figures by their names in {@code /metrics}, without the prefix
-     * @param troubles what is wrong, as in {@code /overview}; missing where the release has none
+     * @param notReady why the node is not ready; null if it is
+     * @param metrics values by their names in {@code /metrics}, without the prefix
+     * @param problems the problems listed in {@code /overview}; a missing node if the release does not report them
      */
     record Node(String release, @Nullable String notReady, Map<String, Double> figures, JsonNode troubles) {
         double figure(String name) {
@@ -41,14 +41,15 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
         }
     }
 
-    /** @throws io.raftqueue.server.client.terminal.CommandFailure if no node answers */
+    /**
+     * @throws io.raftqueue.server.client.terminal.CommandFailure if no node responds
+     */
     static ClusterView look(ClusterClient client, ExecutorService threads) throws InterruptedException {
         JsonNode members = client.get("/members").json().path("members");
         JsonNode stats = client.get("/stats").json();
         JsonNode queues = client.get("/queues").json().path("queues");
         var asked = new TreeMap<String, CompletableFuture<Node>>();
-        // This one answered, though perhaps not at the address that the others know. What it says of the queues is
-        // enough.
+        // This node responded, though perhaps not at its advertised address. Only it is asked about the queues.
         HostPort server = client.server();
         asked.put(stats.path("id").asText(), async(threads, client.node(), server, "/overview"));
         for (JsonNode member : members) {
@@ -67,7 +68,7 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
                         each.getKey(),
                         each.getValue().get(Math.max(1, until - System.nanoTime()), TimeUnit.NANOSECONDS));
             } catch (ExecutionException | TimeoutException silent) {
-                // Not to be reached from this machine, or frozen: what the others say of it is in the list of members.
+                // Unreachable from this machine, or hung. The member list still shows how the other nodes see it.
             }
         }
         return new ClusterView(members, stats, queues, nodes);
@@ -94,11 +95,13 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
-            throw new IllegalStateException("nobody waits for " + node + " any more", e);
+            throw new IllegalStateException("the request to " + node + " was interrupted", e);
         }
     }
 
-    /** @param metrics as Prometheus reads them */
+    /**
+     * @param metrics in the Prometheus text format
+     */
     static Node node(@Nullable String notReady, String metrics, JsonNode troubles) {
         String release = "";
         var figures = new HashMap<String, Double>();

@@ -49,9 +49,9 @@ final class Demo implements AutoCloseable {
         this.directory = Files.createTempDirectory("raftqueue-demo-");
     }
 
-    /** Runs all steps once. Returns whether every answer was as expected. */
+    /** Runs all steps once. Returns whether every response was as expected. */
     boolean run() throws IOException, InterruptedException {
-        say("Three nodes in this JVM, data in " + directory);
+        say("Starting three nodes in this JVM, with data in " + directory);
         plan();
         for (Settings settings : nodes) {
             start(settings);
@@ -63,23 +63,23 @@ final class Demo implements AutoCloseable {
             send(i);
         }
         say("");
-        say("Receive them, in order, each through another node than it was sent through:");
+        say("Receive them in order, each from a different node:");
         for (int i = 0; i < NODES; i++) {
             receive((i + 1) % NODES, "{\"Data\":" + comment(i) + "}\n");
         }
         say("");
-        say("The queue is empty now, on every node:");
+        say("The queue is now empty on every node:");
         for (int i = 0; i < NODES; i++) {
             receive(i, EMPTY);
         }
         say("");
-        say(asExpected ? "Every answer was as expected." : "Some answers were NOT as expected: see above.");
+        say(asExpected ? "All responses were as expected." : "Some responses were NOT as expected: see above.");
         return asExpected;
     }
 
     void tellHowToGoOn() {
         say("");
-        say("The nodes go on until Ctrl-C. To try, in another terminal:");
+        say("The nodes keep running until Ctrl-C. Try these in another terminal:");
         say("  " + curlSend(0));
         say("  " + curl(1, "/recieve"));
         say("  " + curl(2, "/stats"));
@@ -106,7 +106,7 @@ final class Demo implements AutoCloseable {
 
     private synchronized void start(Settings settings) {
         if (closed) {
-            throw CommandFailure.runtime("the demo was stopped while it started");
+            throw CommandFailure.runtime("the demo was stopped during startup");
         }
         servers.add(RunningNode.start(settings, new NodeListener() {}));
         say("  %s  raft %s  http http://%s%s"
@@ -114,7 +114,7 @@ final class Demo implements AutoCloseable {
                         settings.id(),
                         settings.raft(),
                         settings.http(),
-                        settings.leader() ? "  begins the cluster" : ""));
+                        settings.leader() ? "  bootstraps the cluster" : ""));
     }
 
     private synchronized RunningNode firstServer() {
@@ -124,7 +124,7 @@ final class Demo implements AutoCloseable {
     /** Joins the other nodes, as -paddr does. */
     private void join() throws IOException, InterruptedException {
         say("");
-        say("Bring the other two into the cluster of the first:");
+        say("Join the other two nodes to the first:");
         for (Settings settings : nodes.subList(1, NODES)) {
             String body = settings.joinBody();
             say("  curl -X POST -d '" + body + "' " + url(0, "/join"));
@@ -185,7 +185,9 @@ final class Demo implements AutoCloseable {
         out.flush();
     }
 
-    /** Finds free ports below those of outgoing connections, so that none is taken before its node listens there. */
+    /**
+     * Finds free ports below the ephemeral range, so that no outgoing connection takes one before its node binds it.
+     */
     private static List<Integer> freePorts(int count) throws IOException {
         var ports = new ArrayList<Integer>();
         int port = 10_000 + new Random().nextInt(20_000);
@@ -194,7 +196,7 @@ final class Demo implements AutoCloseable {
                 ports.add(socket.getLocalPort());
             } catch (BindException e) {
                 if (tries <= 0) {
-                    throw new IOException("no free port was found for the demo, the last one tried was " + port, e);
+                    throw new IOException("cannot find a free port for the demo; the last one tried was " + port, e);
                 }
             }
         }
@@ -224,7 +226,8 @@ final class Demo implements AutoCloseable {
                 }
             });
         } catch (IOException e) {
-            throw new UncheckedIOException("the demo's data in " + directory + " could not be removed: delete it", e);
+            throw new UncheckedIOException(
+                    "the demo's data in " + directory + " could not be removed: delete it manually", e);
         }
     }
 }

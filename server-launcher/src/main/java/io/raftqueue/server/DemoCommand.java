@@ -10,17 +10,17 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Three nodes in this JVM, for a first look. */
+/** Runs a three-node demo cluster in this JVM. */
 @Command(
         name = "demo",
         customSynopsis = "queue demo [--once]",
-        description = "Run three nodes in this JVM on free ports, with data in a temporary directory, and send and"
-                + " receive comments through all of them. Goes on until Ctrl-C; then nothing is left.",
-        footer = {"", "Exit codes: 0 when every answer was as expected, 1 when one differed."})
+        description = "Run a three-node cluster in this JVM and send and receive comments through every node. Uses free"
+                + " ports and a temporary directory. Runs until Ctrl-C, then deletes its data.",
+        footer = {"", "Exit codes: 0 if all responses were as expected; 1 otherwise."})
 final class DemoCommand implements Callable<Integer> {
     @Option(
             names = {"-once", "--once"},
-            description = "Check the answers and exit.")
+            description = "Check the responses and exit.")
     private boolean once;
 
     @Spec

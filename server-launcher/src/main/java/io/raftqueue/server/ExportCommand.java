@@ -22,16 +22,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Prints the messages of a stopped node's directory. Changes nothing. */
+/** Prints the messages in a stopped node's data directory. Read-only. */
 @Command(
         name = "export",
         customSynopsis = "queue export DIR [--queue=NAME,...]",
-        description = "Print the messages in the data directory of a stopped node, or in a copy, as lines of JSON."
-                + " \"queue import\" reads them.",
+        description = "Export the messages in a stopped node's data directory, or a copy of it, as JSON lines for "
+                + "\"queue import\".",
         footer = {
             "",
-            "Exit codes: 0 when all is printed; 1 when something cannot be read, which stderr says; 2 for a wrong command line;",
-            "3 when there is no such queue."
+            "Exit codes: 0 on success; 1 if some data cannot be read (see stderr); 2 on a usage error;",
+            "3 if the queue does not exist."
         })
 final class ExportCommand implements Callable<Integer> {
     private static final int BUFFER = 1 << 20;
@@ -39,7 +39,11 @@ final class ExportCommand implements Callable<Integer> {
     @Parameters(paramLabel = "DIR", description = "The data directory.")
     private String directory = "";
 
-    @Option(names = "--queue", split = ",", paramLabel = "NAME", description = "Only this queue. Can be repeated.")
+    @Option(
+            names = "--queue",
+            split = ",",
+            paramLabel = "NAME",
+            description = "Export only this queue. Can be repeated.")
     private Set<String> queues = Set.of();
 
     @Spec
@@ -63,10 +67,10 @@ final class ExportCommand implements Callable<Integer> {
             out.flush();
         } catch (UncheckedIOException | IOException e) {
             if (CommandFailure.oneLine(e).contains("Broken pipe")) {
-                throw CommandFailure.quiet(); // whoever reads has seen enough
+                throw CommandFailure.quiet(); // the reader closed the pipe
             }
             throw CommandFailure.runtime("stdout cannot be written (" + CommandFailure.oneLine(e)
-                    + "): make room, or write to another place");
+                    + "): free up disk space, or redirect it elsewhere");
         } catch (IllegalStateException e) {
             throw CommandFailure.runtime(CommandFailure.oneLine(e));
         }
@@ -77,7 +81,7 @@ final class ExportCommand implements Callable<Integer> {
             Set<String> unknown = new TreeSet<>(queues);
             unknown.removeAll(there);
             throw CommandFailure.nothing("there is no queue " + String.join(", ", unknown) + " in " + directory
-                    + (there.isEmpty() ? ", and no other" : ": it has " + String.join(", ", there)));
+                    + (there.isEmpty() ? ", which has no queues" : ": it has " + String.join(", ", there)));
         }
         return missing.isEmpty() ? 0 : CommandFailure.RUNTIME;
     }

@@ -17,17 +17,20 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.TypeConversionException;
 
-/** The flags of a node. Those that are not on the command line are read from the environment. */
+/** The flags of a node. Flags that are not on the command line are read from the environment. */
 final class Flags {
     private static final String ENVIRONMENT = "RAFTQUEUE_";
-    /** As in RAFTQUEUE_PORT, RAFTQUEUE_SERVICE_HOST, RAFTQUEUE_HTTP_PORT_3000_TCP_ADDR. */
+    /**
+     * Matches Kubernetes service variables such as RAFTQUEUE_PORT, RAFTQUEUE_SERVICE_HOST and
+     * RAFTQUEUE_HTTP_PORT_3000_TCP_ADDR.
+     */
     private static final Pattern OF_KUBERNETES =
             Pattern.compile("([A-Z0-9_]+_)?(SERVICE_HOST|SERVICE_PORT[A-Z0-9_]*|PORT(_[0-9]+_[A-Z0-9_]+)?)");
 
     @Option(
             names = {"-id", "--id"},
             paramLabel = "NAME",
-            description = "Unique name of this server. Required.")
+            description = "Unique name of this node. Required.")
     @Nullable
     String id;
 
@@ -37,28 +40,28 @@ final class Flags {
             fallbackValue = "true",
             paramLabel = "BOOL",
             converter = GoBoolean.class,
-            description = "Start a new cluster, of this node. Default: false.")
+            description = "Bootstrap a new cluster with this node as its first member. Default: false.")
     @Nullable
     Boolean leader;
 
     @Option(
             names = {"-raddr", "--raddr"},
             paramLabel = "HOST:PORT",
-            description = "Raft address, as the other members reach it. Default: " + Settings.DEFAULT_RADDR + ".")
+            description = "Raft address advertised to the other members. Default: " + Settings.DEFAULT_RADDR + ".")
     @Nullable
     String raddr;
 
     @Option(
             names = {"-haddr", "--haddr"},
             paramLabel = "[HOST]:PORT",
-            description = "HTTP address; :3000 means all interfaces. Default: " + Settings.DEFAULT_HADDR + ".")
+            description = "HTTP listen address; :3000 binds all interfaces. Default: " + Settings.DEFAULT_HADDR + ".")
     @Nullable
     String haddr;
 
     @Option(
             names = {"-paddr", "--paddr"},
             paramLabel = "HOST:PORT",
-            description = "HTTP address of any existing node, to join its cluster.")
+            description = "Join the cluster of the node at this HTTP address.")
     @Nullable
     String paddr;
 
@@ -72,52 +75,52 @@ final class Flags {
     @Option(
             names = {"-members", "--members"},
             paramLabel = "ID=HOST:PORT,...",
-            description = "A fixed first membership, the same on every node; instead of -leader and -paddr.")
+            description = "Initial members, identical on every node. Replaces -leader and -paddr.")
     @Nullable
     String members;
 
     @Option(
             names = {"-rbind", "--rbind"},
             paramLabel = "[HOST]:PORT",
-            description = "Where to listen for Raft when that is not -raddr (containers, NAT).")
+            description = "Raft listen address, if different from -raddr (containers, NAT).")
     @Nullable
     String rbind;
 
     @Option(
             names = {"-host", "--host"},
             paramLabel = "NAME,...",
-            description = "Names by which browsers reach -haddr, beside localhost and IP addresses. Others need none.")
+            description = "Host names that browsers may use for -haddr, besides localhost and IP addresses. Other "
+                    + "clients are not restricted.")
     @Nullable
     String host;
 
     @Option(
             names = {"-tls", "--tls"},
             paramLabel = "FILE",
-            description =
-                    "Certificate, key and trusted CA of this node: the file or the folder that \"queue certs\" wrote,"
-                            + " or a folder with tls.crt, tls.key and ca.crt.")
+            description = "This node's certificate, key and trusted CA: a file or directory written by \"queue "
+                    + "certs\", or a directory with tls.crt, tls.key and ca.crt.")
     @Nullable
     String tls;
 
     @Option(
             names = {"-tls-mode", "--tls-mode"},
             paramLabel = "MODE",
-            description = "With prefer, plain connections are accepted, too: for the way from plain to TLS and back."
-                    + " Default: require.")
+            description = "require or prefer. With prefer, plaintext connections are also accepted, for a rolling "
+                    + "migration to or from TLS. Default: require.")
     @Nullable
     String tlsMode;
 
     @Option(
             names = {"-access", "--access"},
             paramLabel = "FILE",
-            description = "Who may do what: the file to which \"queue token\" adds clients.")
+            description = "Access file with the clients' token hashes and roles, written by \"queue token\".")
     @Nullable
     String access;
 
     @Option(
             names = {"-jmx", "--jmx"},
             paramLabel = "PORT",
-            description = "Port for JConsole and VisualVM on other machines. It needs -tls and -access.")
+            description = "Port for remote JMX clients such as JConsole and VisualVM. Requires -tls and -access.")
     @Nullable
     String jmx;
 
@@ -130,8 +133,8 @@ final class Flags {
             fallbackValue = "true",
             paramLabel = "BOOL",
             converter = GoBoolean.class,
-            description = "Allow addresses that other machines can reach without -tls and -access. Whoever reaches them"
-                    + " can then do everything. Default: false.")
+            description = "Allow non-loopback addresses without -tls and -access. Anyone who can connect then has full "
+                    + "access. Default: false.")
     @Nullable
     Boolean insecure;
 
@@ -140,7 +143,7 @@ final class Flags {
             names = {"-h", "-help", "--help"},
             scope = ScopeType.INHERIT,
             usageHelp = true,
-            description = "Print this text and exit.")
+            description = "Print this help and exit.")
     @SuppressWarnings("UnusedVariable")
     private boolean help;
 
@@ -151,7 +154,7 @@ final class Flags {
     @SuppressWarnings("UnusedVariable")
     private boolean version;
 
-    /** As {@link Given#text}, for booleans. */
+    /** Like {@link Given#text}, for booleans. */
     static Given<Boolean> bool(String name, @Nullable Boolean flag, Map<String, String> environment) {
         if (flag != null) {
             return new Given<>("-" + name, flag);
@@ -167,7 +170,7 @@ final class Flags {
         }
     }
 
-    /** Variables that look like settings and are none. Those that Kubernetes makes for a service are left out. */
+    /** Returns the variables that have the prefix but match no flag, except Kubernetes service variables. */
     static List<String> unknown(Map<String, String> environment) {
         List<String> named = environment.keySet().stream()
                 .filter(name -> name.startsWith(ENVIRONMENT)

@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses addresses that other machines can reach and nothing protects, and says how to protect them.
+ * Rejects non-loopback addresses that are not secured, and explains how to secure them.
  *
- * @param members those of -members, by id; empty without it
+ * @param members the members of -members, by id; empty without that flag
  */
 record Gate(Protection protection, String id, HostPort raft, Map<String, HostPort> members) {
     void raft(String source, @Nullable HostPort address) {
@@ -32,8 +32,9 @@ record Gate(Protection protection, String id, HostPort raft, Map<String, HostPor
     private CommandFailure refusal(String source, HostPort address, boolean noTls, boolean noAccess) {
         String reached = source + "=" + address + " can be reached from other machines, ";
         if (!noTls && !noAccess) {
-            return CommandFailure.usage(reached + "and -tls-mode=prefer lets in everybody who comes without TLS: accept"
-                    + " that for the time of the change with -insecure, or leave -tls-mode out");
+            return CommandFailure.usage(reached
+                    + "and -tls-mode=prefer accepts unauthenticated plaintext connections: add -insecure for the "
+                    + "duration of the migration, or remove -tls-mode");
         }
         var missing = new ArrayList<String>();
         var cure = new ArrayList<String>();
@@ -46,11 +47,11 @@ record Gate(Protection protection, String id, HostPort raft, Map<String, HostPor
             cure.add("  queue token ops admin");
         }
         String flags = String.join(" ", missing);
-        cure.add(0, "To protect this node, type");
+        cure.add(0, "To secure this node, run");
         cure.add("and start it with " + flags);
         return CommandFailure.usage(
-                reached + "and whoever reaches it could do everything: add " + flags
-                        + " (the last lines here make " + (missing.size() == 1 ? "this file" : "these files")
+                reached + "and anyone who connects would have full access: add " + flags
+                        + " (the commands at the end create " + (missing.size() == 1 ? "this file" : "these files")
                         + "), use a loopback address, or accept it with -insecure",
                 List.copyOf(cure));
     }
@@ -62,7 +63,7 @@ record Gate(Protection protection, String id, HostPort raft, Map<String, HostPor
                 .collect(Collectors.joining(" "));
     }
 
-    /** As others reach this machine. */
+    /** Returns the host name that other machines use for this one. */
     private static String host(HostPort address) {
         try {
             return address.host().equals("localhost")

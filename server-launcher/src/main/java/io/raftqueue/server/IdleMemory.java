@@ -12,23 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives memory back that the process does not use. The JVM keeps what the start, the compilers and a busy hour have taken:
- * an idle node would have half as much again as it needs. Used by one thread.
+ * Returns unused memory to the operating system. The JVM keeps what it allocated for startup, JIT compilation and peak
+ * load, so an idle node would use 50% more than it needs. Confined to one thread.
  */
 final class IdleMemory {
     private static final Logger LOG = LoggerFactory.getLogger(IdleMemory.class);
 
-    /** After the start, when its garbage is made and the compilers have rest. */
+    /** Long enough for startup allocation and JIT compilation to settle. */
     private static final long FIRST_SECONDS = 3;
 
     private static final long SECONDS_BETWEEN = 15;
 
-    /** A larger heap is left to G1, which collects it beside the other threads. This one takes some 20 ms. */
+    /** A full collection of this heap takes about 20 ms. Larger heaps are left to G1's concurrent collection. */
     private static final long SMALL_HEAP = 64L << 20;
 
     private static final long LARGE_HEAP_SECONDS = 60;
 
-    /** So many there were at the last look; -1 before the first. */
+    /** The GC count at the last check; -1 before the first. */
     private long collections = -1;
 
     void giveBackRegularly(ScheduledExecutorService scheduler) {
@@ -49,7 +49,7 @@ final class IdleMemory {
 
     private void giveBack() {
         boolean small = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() < SMALL_HEAP;
-        boolean idle = collections < 0 || collections == collections(); // else the node is at work
+        boolean idle = collections < 0 || collections == collections(); // otherwise the node is busy
         if (small && idle) {
             System.gc();
         }
@@ -63,7 +63,7 @@ final class IdleMemory {
                 .sum();
     }
 
-    /** The C library keeps what the compilers gave back to it. Later versions of Java 17 can make it return that. */
+    /** The C library keeps memory that the JIT compilers have freed. Later updates of Java 17 can trim it. */
     private static void giveBackNative() {
         try {
             ManagementFactory.getPlatformMBeanServer()
@@ -73,7 +73,7 @@ final class IdleMemory {
                             new Object[0],
                             new String[0]);
         } catch (JMException e) {
-            LOG.debug("this JVM cannot give back native memory", e);
+            LOG.debug("this JVM cannot trim the native heap", e);
         }
     }
 }

@@ -24,13 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins the cluster of the node at -paddr: repeats the request until this node is a voter. It waits without a limit
- * until that node runs and has a leader. Only a refusal ends it.
+ * Joins the cluster of the node at -paddr, retrying until this node is a voter. Waits indefinitely for that node to be
+ * up and have a leader; only a rejection ends the attempt.
  */
 final class JoinThrough implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(JoinThrough.class);
 
-    /** More than the ten seconds for which a node waits for a leader before it answers. */
+    /** Longer than the ten seconds that a node waits for a leader before it responds. */
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private static final long FIRST_PAUSE_MILLIS = 100;
@@ -43,16 +43,16 @@ final class JoinThrough implements Runnable {
     private final boolean startedAsVoter;
     private final Consumer<String> refused;
     private NodeClient client;
-    /** For the time when some nodes speak TLS, and others do not yet. */
+    /** The fallback during a TLS migration, when only some nodes use TLS. */
     private @Nullable NodeClient other;
 
     private final long began = System.nanoTime();
     private long nextLineSeconds = FIRST_LINE_SECONDS;
 
     /**
-     * @param startedAsVoter whether the node was a voter at its start. Then it does not join, because it may have been
-     *     removed since
-     * @param refused called once with the reason, in one line, if the node can never join
+     * @param startedAsVoter whether the node was already a voter at startup. If so, it does not join, because it may
+     *     have been removed since
+     * @param onRejected called once with a one-line reason if the node can never join
      */
     JoinThrough(Settings settings, HostPort through, RaftNode node, boolean startedAsVoter, Consumer<String> refused) {
         this.settings = settings;
@@ -63,7 +63,7 @@ final class JoinThrough implements Runnable {
         Login login = settings.protection().login();
         this.client = new NodeClient(TIMEOUT, login);
         Tls tls = settings.protection().tls();
-        // Without the token: anybody could read it there.
+        // No token: it would be sent in plaintext.
         this.other = tls != null && tls.prefers() ? new NodeClient(TIMEOUT) : null;
     }
 
@@ -87,7 +87,7 @@ final class JoinThrough implements Runnable {
             throw refusal("that is this node itself: give -paddr the HTTP address of another node, or use -leader to"
                     + " start a new cluster");
         }
-        // Stops once the node was a voter. It may be removed right after that, and must not join again.
+        // Stop as soon as the node has been a voter. It may be removed right afterwards, and must not rejoin.
         var in = new CountDownLatch(1);
         var membership = new NodeListener() {
             @Override
@@ -112,7 +112,7 @@ final class JoinThrough implements Runnable {
         }
     }
 
-    /** @return what this node waits for, for the log */
+    /** Makes one join attempt. Returns what this node is waiting for, for the log. */
     private String ask() throws InterruptedException {
         Answer answer;
         try {
@@ -121,7 +121,7 @@ final class JoinThrough implements Runnable {
                 if (member.isPresent()) {
                     return askByRaft(member.get());
                 } else if (other == null) {
-                    return "it is in no cluster yet";
+                    return "it is not in a cluster yet";
                 }
             }
             answer = client.post(through, "/join", settings.joinBody());
@@ -131,9 +131,9 @@ final class JoinThrough implements Runnable {
         }
         if (answer.wantsHttps()) {
             if (speakOtherwise()) {
-                return "it speaks https only";
+                return "it accepts only https";
             }
-            throw refusal("it speaks https: start this node with -tls, too, and with a certificate of the same CA");
+            throw refusal("it requires https: start this node with -tls and a certificate from the same CA");
         }
         return switch (answer.status()) {
             case 201, 202 -> "accepted, catching up with the log";
@@ -144,15 +144,15 @@ final class JoinThrough implements Runnable {
                 throw refusal(answer.detail());
             }
             case 400, 404, 405 ->
-                throw refusal("it answers POST /join with HTTP " + answer.status()
+                throw refusal("it responded to POST /join with HTTP " + answer.status()
                         + ": -paddr must be the HTTP address of a RaftQueue node");
             case 401, 403 ->
-                throw refusal(answer.detail() + "; give this node the token by -token-file=FILE or in " + Login.TOKEN);
+                throw refusal(answer.detail() + "; pass the token with -token-file=FILE or in " + Login.TOKEN);
             default -> answer.detail();
         };
     }
 
-    /** Changes between TLS and plain connections for the next try. False if only one of them is possible. */
+    /** Switches between TLS and plaintext for the next attempt. Returns false if only one of them is allowed. */
     private boolean speakOtherwise() {
         if (other == null) {
             return false;
@@ -163,18 +163,20 @@ final class JoinThrough implements Runnable {
         return true;
     }
 
-    /** The certificate of this node says who it is, so it needs no token. */
+    /**
+     * Requests the join over the Raft transport, where the node's certificate authenticates it and no token is needed.
+     */
     private String askByRaft(String member) {
         ((ReplicatedNode) node).askToJoin(member);
         List<String> reasons = node.status().notReady();
-        return reasons.isEmpty() ? "asked the member at " + member : String.join("; ", reasons);
+        return reasons.isEmpty() ? "sent a join request to the member at " + member : String.join("; ", reasons);
     }
 
     private CommandFailure refusal(String why) {
         return CommandFailure.runtime(settings.id() + " cannot join through " + through + ": " + why);
     }
 
-    /** Whether the request was refused only because another change of members runs. Then it is repeated. */
+    /** Whether the request was rejected only because another membership change is in progress, and can be retried. */
     private static boolean anotherChangeRuns(Answer answer) {
         return answer.detail().contains("change is still running");
     }
@@ -184,7 +186,7 @@ final class JoinThrough implements Runnable {
         long waited = Duration.ofNanos(System.nanoTime() - began).toSeconds();
         if (waited >= nextLineSeconds) {
             nextLineSeconds = 2 * waited;
-            LOG.info("{} waits to join through {} for {} s: {}", settings.id(), through, waited, reason);
+            LOG.info("{} has been waiting to join through {} for {} s: {}", settings.id(), through, waited, reason);
         }
     }
 
@@ -197,8 +199,8 @@ final class JoinThrough implements Runnable {
     }
 
     /**
-     * Fails if the node at -paddr belongs to another cluster: then the directory or the address is wrong. A member
-     * needs no -paddr, so it is no error if nobody answers there.
+     * Fails if the node at -paddr belongs to another cluster, which means that the directory or the address is wrong. A
+     * member does not need -paddr, so it is not an error if that node does not respond.
      */
     private void refuseAnotherCluster() throws InterruptedException {
         JsonNode stats;
@@ -208,15 +210,15 @@ final class JoinThrough implements Runnable {
             return;
         }
         if (stats.path("leader").asText("").isEmpty()) {
-            return; // it may itself be of the past: this node may have been recovered, and have all that is left
+            return; // that node may be stale: this one may have been recovered, and hold the only remaining data
         }
         String theirs = stats.path("cluster").asText("");
         String ours = node.status().clusterId();
         if (ours != null && !theirs.isEmpty() && !theirs.equals(ours)) {
             throw CommandFailure.runtime(settings.directory() + " holds data of cluster "
                     + node.status().clusterId()
-                    + ", but " + through + " belongs to another cluster (" + theirs + "): give -dir an empty directory"
-                    + " to join that one, or leave -paddr out to stay in this one");
+                    + ", but " + through + " belongs to another cluster (" + theirs
+                    + "): use an empty -dir to join that cluster, or remove -paddr to stay in this one");
         }
     }
 }

@@ -15,14 +15,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Checks or prints a data directory. Changes nothing. */
+/** Verifies or dumps a data directory. Read-only. */
 @Command(
         name = "log",
         customSynopsis = {"queue log verify DIR", "       queue log dump DIR"},
-        description = "Check or print the data directory of a stopped node. Nothing in it is changed.",
+        description = "Verify or dump a stopped node's data directory without modifying it.",
         footer = {
             "",
-            "Exit codes: 0 when the directory is intact; 1 when it is damaged, missing or in use; 2 for a wrong command line."
+            "Exit codes: 0 if the directory is intact; 1 if it is corrupt, missing or in use; 2 on a " + "usage error."
         })
 final class LogCommand implements Callable<Integer> {
     @Spec
@@ -34,19 +34,19 @@ final class LogCommand implements Callable<Integer> {
 
     @Override
     public @Nullable Integer call() {
-        throw new ParameterException(command(), "say what to do: queue log verify DIR, or queue log dump DIR");
+        throw new ParameterException(command(), "missing subcommand: use queue log verify DIR or queue log dump DIR");
     }
 
     @Command(
             customSynopsis = "queue log verify DIR",
-            description = "Do what a start does, read every record, and say whether the directory is intact.")
+            description = "Run the startup checks, read every record, and report whether the directory is intact.")
     int verify(@Parameters(paramLabel = "DIR", description = "The data directory.") String directory) {
         LogInspector.Report report = inspector(directory).verify();
         report.lines().forEach(command().getOut()::println);
         return exitCode(report.whole());
     }
 
-    @Command(customSynopsis = "queue log dump DIR", description = "Print one line for each record.")
+    @Command(customSynopsis = "queue log dump DIR", description = "Print one line per record.")
     int dump(@Parameters(paramLabel = "DIR", description = "The data directory.") String directory) {
         return exitCode(inspector(directory).dump(command().getOut()::println));
     }
@@ -60,10 +60,10 @@ final class LogCommand implements Callable<Integer> {
         try {
             return LogInspector.of(Path.of(directory));
         } catch (NoSuchFileException e) {
-            throw CommandFailure.runtime(directory + " is no directory: give the data directory of a node");
+            throw CommandFailure.runtime(directory + " is not a directory: specify a node's data directory");
         } catch (IOException e) {
-            throw CommandFailure.runtime(directory + " cannot be read (" + CommandFailure.oneLine(e)
-                    + "): give the data directory of a node");
+            throw CommandFailure.runtime(
+                    directory + " cannot be read (" + CommandFailure.oneLine(e) + "): specify a node's data directory");
         }
     }
 }

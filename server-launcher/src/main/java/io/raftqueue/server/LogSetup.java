@@ -15,9 +15,9 @@ import ch.qos.logback.core.spi.FilterReply;
 import java.io.File;
 
 /**
- * The logging of the jar. INFO lines of this package go to stdout, without a prefix. All warnings and errors go to
- * stderr, with their time, and so does the audit log. {@code -Dlogback.configurationFile=...} replaces this. It is
- * written in Java because reading XML takes a tenth of a second at every start.
+ * The jar's logging configuration. INFO lines of this package go to stdout without a prefix. Warnings, errors and the
+ * audit log go to stderr with a timestamp. {@code -Dlogback.configurationFile=...} overrides it. Written in Java
+ * because parsing XML adds 100 ms to every start.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogSetup extends ContextAwareBase implements Configurator {
@@ -30,9 +30,9 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         var root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         context.getLogger(LogSetup.class.getPackageName()).setLevel(Level.INFO);
-        // Says when new certificates were taken.
+        // Logs certificate reloads.
         context.getLogger("io.raftqueue.internal.tls").setLevel(Level.INFO);
-        // Without a network, this class warns nine times that it finds no address, which is not needed here.
+        // Without a network, this class warns nine times about a missing address that is not needed here.
         context.getLogger("org.jgroups.stack.Configurator").setLevel(Level.ERROR);
         root.addAppender(console(context, ConsoleTarget.SystemOut, "%msg%n", new BelowWarning()));
         var warnings = new ThresholdFilter();
@@ -47,12 +47,13 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         audit.addAppender(
                 console(context, ConsoleTarget.SystemErr, "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} AUDIT %msg%n", everything));
         if (given != null) {
-            context.getLogger(LogSetup.class).warn("there is no -Dlogback.configurationFile={}: it is ignored", given);
+            context.getLogger(LogSetup.class)
+                    .warn("-Dlogback.configurationFile={} does not exist and is ignored", given);
         }
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
-    /** Logback takes a URL, a file or a resource, and logs everything if it finds none of them. */
+    /** Logback accepts a URL, a file or a resource, and logs everything if it finds none of them. */
     private static boolean isThere(String configuration) {
         return configuration.contains(":/")
                 || new File(configuration).exists()

@@ -22,7 +22,7 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] args) {
-        // A node that gets SIGTERM in its first moments has nothing to close, and ends as well as later.
+        // A node that gets SIGTERM early in startup has nothing to close, but must still exit with 0.
         boolean serves = args.length == 0 || args[0].startsWith("-");
         Shutdown early = serves ? Shutdown.onSignal(() -> {}) : null;
         SerialFilter.install();
@@ -35,8 +35,8 @@ public final class Main {
     }
 
     /**
-     * Lets the JVM cache host names for one second only, so that a member with a new IP address is found quickly. The
-     * default is 30 seconds, and 10 for unknown names. Times that the user has set stay.
+     * Limits the JVM's DNS cache to one second, so that a member with a new IP address is found quickly. The default is
+     * 30 seconds, and 10 for failed lookups. A value set by the user is kept.
      */
     private static void shortenNameCache() {
         if (Security.getProperty("networkaddress.cache.ttl") == null) {
@@ -45,7 +45,7 @@ public final class Main {
         }
     }
 
-    /** All commands. They take no other environment than this one. */
+    /** Returns a command line with all commands. They read only the given environment. */
     public static CommandLine commandLine(Map<String, String> environment) {
         var queue = new CommandLine(new ServeCommand(environment));
         OneCommand.ALL.forEach(queue::addSubcommand);
@@ -55,16 +55,17 @@ public final class Main {
 
     static CommandLine configured(CommandLine queue) {
         queue.setPosixClusteredShortOptionsAllowed(false);
-        // For -n1, as head and tail take it. Elsewhere "send -hello" would be -h, and exit with 0.
+        // Allows -n1, as head and tail do. Off elsewhere, where "send -hello" would parse as -h and exit with 0.
         for (CommandLine each : queue.getSubcommands().values()) {
             each.setPosixClusteredShortOptionsAllowed(each.getCommandSpec().findOption('n') != null);
         }
         return queue
-                // Otherwise a message "@all", or "curl -d @body.json" behind "work", would become the words of a file.
+                // Otherwise a message "@all", or "curl -d @body.json" after "work", would be expanded as an argument
+                // file.
                 .setExpandAtFiles(false)
-                // If a flag is repeated, the last one counts, as in Go.
+                // If a flag is repeated, the last one wins, as in Go.
                 .setOverwrittenOptionsAllowed(true)
-                // Otherwise -tls=certs and -id=demo would have no value, because commands are called so.
+                // Otherwise -tls=certs and -id=demo would have no value, because these are also command names.
                 .setAllowSubcommandsAsOptionParameters(true)
                 .setUsageHelpWidth(110)
                 .setUsageHelpAutoWidth(false)
@@ -73,10 +74,13 @@ public final class Main {
                 .setExecutionExceptionHandler((failure, command, parsed) -> failed(failure, command));
     }
 
-    /** A command would pass over the flags of a node before it: "-haddr=test:3000 purge" would purge elsewhere. */
+    /**
+     * Rejects node flags before a command, which would ignore them: "-haddr=test:3000 purge" would purge the wrong
+     * cluster.
+     */
     private static int run(ParseResult parsed) {
         if (parsed.hasSubcommand() && parsed.matchedOptions().stream().anyMatch(flag -> !asksForText(flag))) {
-            throw new ParameterException(parsed.commandSpec().commandLine(), "a command is the first word");
+            throw new ParameterException(parsed.commandSpec().commandLine(), "the command must be the first argument");
         }
         return new CommandLine.RunLast().execute(parsed);
     }
@@ -89,7 +93,7 @@ public final class Main {
         CommandLine command = failure.getCommandLine();
         for (int i = 1; i < args.length && args[0].startsWith("-"); i++) {
             if (command.getSubcommands().containsKey(args[i])) {
-                return usage("write " + args[i] + " first, and " + args[0] + " behind it", command);
+                return usage("put " + args[i] + " first, and " + args[0] + " after it", command);
             }
         }
         return usage(describe(failure), command);
@@ -120,23 +124,23 @@ public final class Main {
         return CommandFailure.USAGE;
     }
 
-    /** The error of picocli, with the flags as the README writes them. */
+    /** Rewrites picocli's error, with flags spelled as in the README. */
     private static String describe(ParameterException failure) {
         if (failure instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {
             String argument = unmatched.getUnmatched().get(0);
             if (argument.isEmpty()) {
-                return "unexpected empty argument: leave it out, or set the variable that it comes from";
+                return "unexpected empty argument: remove it, or set the variable that it comes from";
             }
-            if (argument.equals("help")) { // the nearest word is "delete"
-                return "unexpected argument help: -h lists all commands and flags, also behind a command";
+            if (argument.equals("help")) { // picocli would suggest "delete"
+                return "unexpected argument help: -h lists all commands and flags, and also works after a " + "command";
             }
             if ("\u2010\u2011\u2012\u2013\u2014\u2212".indexOf(argument.charAt(0)) >= 0) {
-                return argument + " begins with another dash, as pages and word processors write it: type -"
+                return argument + " starts with a typographic dash, probably pasted from a document: type -"
                         + argument.substring(1);
             }
             if (argument.matches("[^-=][^=]*=\\S+:[0-9]+[,;]?")) {
-                return "unexpected argument " + argument + ": if it belongs to -members, leave out the blank before it";
+                return "unexpected argument " + argument + ": if it belongs to -members, remove the space before it";
             }
             if (!unmatched.getSuggestions().isEmpty()) {
                 return (argument.startsWith("-") ? "unknown flag " : "unexpected argument ") + argument
@@ -144,7 +148,7 @@ public final class Main {
             }
             return argument.startsWith("-")
                     ? "unknown flag " + argument + ": -h lists all flags"
-                    : "unexpected argument " + argument + ": a flag's value follows its = or the flag";
+                    : "unexpected argument " + argument + ": a value must follow its flag, as in -flag=value";
         }
         if (failure instanceof MissingParameterException missing
                 && !missing.getMissing().isEmpty()
@@ -157,20 +161,20 @@ public final class Main {
         }
         if (failure.getCause() instanceof TypeConversionException conversion
                 && failure.getArgSpec() instanceof OptionSpec option) {
-            // Picocli's own reasons begin with the value.
+            // Picocli's messages start with the value.
             String why = String.valueOf(conversion.getMessage()).replaceFirst("^'.*' is ", "");
             return "flag " + option.names()[0] + "=" + failure.getValue() + " is " + why;
         }
         return String.valueOf(failure.getMessage());
     }
 
-    /** Of words that are like it, the one to which the fewest typing errors lead. */
+    /** Returns the suggestion with the smallest edit distance. */
     private static String nearest(String typed, List<String> words) {
         String word = typed.replaceFirst("=.*", "");
         return Collections.min(words, Comparator.comparingInt(each -> errors(word, each)));
     }
 
-    /** Letters that are wrong, missing or too many. */
+    /** Returns the Levenshtein distance. */
     private static int errors(String typed, String word) {
         int[] row = IntStream.rangeClosed(0, word.length()).toArray();
         for (int i = 1; i <= typed.length(); i++) {
@@ -185,7 +189,7 @@ public final class Main {
         return row[word.length()];
     }
 
-    /** {@code RaftQueue 1.2.3}, as {@code -V} prints it. */
+    /** Returns the version as {@code -V} prints it, such as {@code RaftQueue 1.2.3}. */
     static String version() {
         String version = Main.class.getPackage().getImplementationVersion();
         return "RaftQueue " + (version == null ? "(not packaged)" : version);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The lines that a user types after {@code queue certs}, with the names that were given there. */
+/** The commands to run after {@code queue certs}, filled in with the node names that it was given. */
 final class NextSteps {
     private static final int RAFT_PORT = 3001;
     private static final int HTTP_PORT = 3000;
@@ -21,11 +21,13 @@ final class NextSteps {
     private final Map<String, HostPort> raft = new LinkedHashMap<>();
     private final Map<String, HostPort> http = new LinkedHashMap<>();
 
-    /** @param renewed the nodes that had a certificate before */
+    /**
+     * @param renewed the nodes that already had a certificate
+     */
     NextSteps(CertificateFolder folder, List<String> renewed) throws IOException, GeneralSecurityException {
         this.folder = folder;
         this.renewed = renewed;
-        // Nodes on one machine need ports of their own.
+        // Nodes on the same machine need distinct ports.
         var onMachine = new HashMap<String, Integer>();
         folder.nodes().forEach((id, host) -> {
             int before = onMachine.merge(host, 1, Integer::sum) - 1;
@@ -34,7 +36,9 @@ final class NextSteps {
         });
     }
 
-    /** @param nodes those whose certificates were written now */
+    /**
+     * @param nodes the nodes whose certificates were just written
+     */
     List<String> of(List<String> nodes) {
         var lines = new ArrayList<String>();
         List<String> added =

@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
 final class NodeRun implements NodeListener {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRun.class);
 
-    /** The process of a failed node runs on for this time, so that probes, JMX and people can see why it failed. */
+    /** How long the process outlives a failed node, so that probes, JMX and operators can see the cause. */
     private static final long FAILED_SECONDS = 10;
 
-    /** A new cluster of -members begins only when all of them are up. So often a line may say who is missing. */
+    /** A cluster of -members bootstraps only when all of them are up. The missing ones are checked at this interval. */
     private static final long FOUNDING_SECONDS = 3;
 
     private final Settings settings;
@@ -37,7 +37,7 @@ final class NodeRun implements NodeListener {
         this.settings = settings;
     }
 
-    /** Runs until the node fails for good. A signal ends the JVM independently of this. */
+    /** Runs until the node fails fatally. A signal ends the JVM independently of this method. */
     int run() {
         Shutdown shutdown = Shutdown.onSignal(this::close);
         try {
@@ -76,7 +76,7 @@ final class NodeRun implements NodeListener {
         NodeStatus status = started.node().status();
         if (!onItsOwn && status.clusterId() == null && !status.failed()) {
             LOG.info(
-                    "{} waits to be joined: curl {}://MEMBER/join -d '{\"id\":\"{}\",\"address\":\"{}\"}'",
+                    "{} is waiting to be joined: curl {}://MEMBER/join -d " + "'{\"id\":\"{}\",\"address\":\"{}\"}'",
                     settings.id(),
                     settings.protection().tls() == null
                             ? "-X POST http"
@@ -90,7 +90,7 @@ final class NodeRun implements NodeListener {
         var unused = scheduler.schedule(() -> tellFounding(started, told), FOUNDING_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Tells for which nodes of {@code -members} this one waits, and again when it waits for others. */
+    /** Logs which nodes of {@code -members} this node is waiting for, whenever that changes. */
     private void tellFounding(RunningNode started, String told) {
         NodeStatus status = started.node().status();
         if (status.clusterId() == null && !status.failed()) {
@@ -110,7 +110,7 @@ final class NodeRun implements NodeListener {
         thread.start();
     }
 
-    /** Also before its thread begins, which takes a slow machine a second. */
+    /** Also true before the join thread starts, which can take a second on a slow machine. */
     private boolean isJoining() {
         Thread join = joining;
         return settings.httpJoin() != null && (join == null || join.getState() != Thread.State.TERMINATED);
@@ -125,7 +125,7 @@ final class NodeRun implements NodeListener {
             }
         }
         LOG.error(
-                "{} stopped: {}. The process ends in {} s",
+                "{} stopped: {}. The process exits in {} s",
                 settings.id(),
                 CommandFailure.oneLine(cause),
                 FAILED_SECONDS);

@@ -25,12 +25,12 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 
 /**
- * A command line that knows only the command that was typed. Picocli reads each option of each command that it knows, and
- * that takes longer than to send a message.
+ * A command line with only the invoked command. Picocli reflects on every option of every registered command, which
+ * takes longer than sending a message.
  */
 @Command(name = "queue")
 final class OneCommand implements ServerOptions.Program {
-    /** In the order of the usage text. */
+    /** In the order of the usage help. */
     static final List<Class<?>> ALL = List.of(
             CertsCommand.class,
             TokenCommand.class,
@@ -67,7 +67,7 @@ final class OneCommand implements ServerOptions.Program {
             names = {"-h", "-help", "--help"},
             scope = ScopeType.INHERIT,
             usageHelp = true,
-            description = "Print this text and exit.")
+            description = "Print this help and exit.")
     @SuppressWarnings("UnusedVariable")
     private boolean help;
 
@@ -80,7 +80,10 @@ final class OneCommand implements ServerOptions.Program {
         return environment;
     }
 
-    /** That for the first word, or all commands if it is none of them, or needs the others. */
+    /**
+     * Returns a command line for the first argument, or one with all commands if that is not a command or needs the
+     * others.
+     */
     static CommandLine of(String[] typed, Map<String, String> environment) {
         if (typed.length > 0 && !typed[0].startsWith("-") && !NEED_ALL.contains(typed[0])) {
             for (Class<?> each : ALL) {
@@ -97,14 +100,14 @@ final class OneCommand implements ServerOptions.Program {
                 : Main.commandLine(environment).setExpandAtFiles(true);
     }
 
-    /** Jackson takes as long to begin as picocli, and a second processor has nothing else to do. */
+    /** Loads Jackson in the background. It takes as long to initialize as picocli, and a second core is idle. */
     private static void loadMeanwhile() {
         var thread = new Thread(() -> new NodeClient.Answer(200, "{}", Optional.empty()).json(), "loading");
         thread.setDaemon(true);
         thread.start();
     }
 
-    /** As in every release, the flags of a node may stand in a file: {@code queue @node01.flags}. */
+    /** As in every release, a node's flags may come from a file: {@code queue @node01.flags}. */
     private static CommandLine node(Map<String, String> environment) {
         return Main.configured(new CommandLine(new ServeCommand(environment))).setExpandAtFiles(true);
     }
@@ -114,7 +117,7 @@ final class OneCommand implements ServerOptions.Program {
             ParseResult flags = node(environment).parseArgs(typed);
             return !flags.isUsageHelpRequested() && !flags.isVersionHelpRequested();
         } catch (ParameterException e) {
-            return false; // it is said with all commands at hand, of which one may be meant
+            return false; // the error is reported with all commands registered, so that one can be suggested
         }
     }
 }

@@ -10,12 +10,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What keeps strangers out of a node.
+ * The security settings of a node.
  *
  * @param tls null without -tls
  * @param access null without -access
  * @param jmxPort 0 without -jmx
- * @param login how this node speaks to the one at -paddr
+ * @param login the credentials for the node at -paddr
  */
 record Protection(@Nullable Tls tls, @Nullable Path access, int jmxPort, Login login) {
     static final Protection NONE = new Protection(null, null, 0, Login.NONE);
@@ -29,8 +29,8 @@ record Protection(@Nullable Tls tls, @Nullable Path access, int jmxPort, Login l
         Given<String> jmx = Given.text("jmx", flags.jmx, environment, "");
         if (!jmx.value().isEmpty() && (tls.value().isEmpty() || access.value().isEmpty())) {
             throw CommandFailure.usage(
-                    jmx.source() + " needs -tls and -access, because it is for other machines; on this"
-                            + " one, jconsole finds the process without it");
+                    jmx.source() + " needs -tls and -access because it allows remote connections; a local jconsole can "
+                            + "attach without it");
         }
         return new Protection(
                 certificates == null ? null : prefers ? Tls.pem(certificates).prefer() : Tls.pem(certificates),
@@ -39,14 +39,17 @@ record Protection(@Nullable Tls tls, @Nullable Path access, int jmxPort, Login l
                 flags.login.read(environment, certificates));
     }
 
-    /** The file of this node, also if only its folder was named, so that the line is the same on every node. */
+    /**
+     * Returns this node's certificate file. The flag may name just the directory, so that all nodes can share one
+     * command line.
+     */
     static @Nullable Path certificates(Given<String> tls, String id) {
         Path named = Given.file(tls);
         if (named != null && Files.exists(named.resolve(id + ".pem"))) {
             return named.resolve(id + ".pem");
         } else if (named != null && Files.exists(named.resolve("ca.pem"))) {
             throw CommandFailure.runtime(tls.source() + "=" + tls.value() + " has no " + id
-                    + ".pem: copy that file there; \"queue certs -cluster=NAME " + id + "=HOST\" makes it");
+                    + ".pem: copy that file there; \"queue certs -cluster=NAME " + id + "=HOST\" creates it");
         }
         return named;
     }
@@ -54,7 +57,8 @@ record Protection(@Nullable Tls tls, @Nullable Path access, int jmxPort, Login l
     private static boolean prefers(Given<String> mode, Given<String> tls) {
         boolean prefers = mode.value().equalsIgnoreCase("prefer");
         if (!prefers && !mode.value().equalsIgnoreCase("require")) {
-            throw CommandFailure.usage(mode.source() + "=" + mode.value() + " is no mode: use prefer or require");
+            throw CommandFailure.usage(
+                    mode.source() + "=" + mode.value() + " is not a valid mode: use prefer or require");
         }
         if (prefers && tls.value().isEmpty()) {
             throw CommandFailure.usage(
@@ -70,13 +74,13 @@ record Protection(@Nullable Tls tls, @Nullable Path access, int jmxPort, Login l
         if (!jmx.value().matches("[0-9]{1,5}")
                 || Integer.parseInt(jmx.value()) == 0
                 || Integer.parseInt(jmx.value()) > 65_535) {
-            throw CommandFailure.usage(
-                    jmx.source() + "=" + jmx.value() + " is no port: use a number from 1 to 65535, such as 9010");
+            throw CommandFailure.usage(jmx.source() + "=" + jmx.value()
+                    + " is not a valid port: use a number from 1 to 65535, such as 9010");
         }
         return Integer.parseInt(jmx.value());
     }
 
-    /** Whether nobody reaches the Raft port without a certificate. */
+    /** Whether the Raft port requires a certificate. */
     boolean closesRaft() {
         return tls != null && !tls.prefers();
     }

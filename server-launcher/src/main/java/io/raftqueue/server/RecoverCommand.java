@@ -17,33 +17,29 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Lets a survivor go on alone when the majority is lost for good. */
+/** Turns a surviving node into a single-node cluster after the majority is permanently lost. */
 @Command(
         name = "recover",
         sortOptions = false,
         customSynopsis = "queue recover DIR [-tls=FILE] [-raddr=HOST:PORT] [--yes]",
-        description =
-                "When a majority of the nodes is lost for good: let the stopped node of this directory go on alone, with"
-                        + " all that it has. Of several survivors, take the one with the highest last term, then index. Without --yes,"
-                        + " the command only looks, and asks.",
-        footer = {
-            "",
-            "Exit codes: 0 when the node can be started; 1 when nothing was changed; 2 for a wrong command line."
-        })
+        description = "Recover from the permanent loss of a majority: turn the stopped node in DIR into a "
+                + "single-node cluster that keeps its data. If several nodes survived, choose the one with "
+                + "the highest last term, then index. Asks for confirmation unless --yes is given.",
+        footer = {"", "Exit codes: 0 if the node can be started; 1 if nothing was changed; 2 on a usage error."})
 final class RecoverCommand implements Callable<Integer> {
-    @Parameters(paramLabel = "DIR", description = "The data directory of the node.")
+    @Parameters(paramLabel = "DIR", description = "The node's data directory.")
     private String directory = "";
 
     @Option(
             names = {"-tls", "--tls"},
             paramLabel = "FILE",
-            description = "The certificate of the node, if it has one: the other members are asked first.")
+            description = "The node's certificate, if it uses TLS. Needed to check the other members first.")
     private String tls = "";
 
     @Option(
             names = {"-raddr", "--raddr"},
             paramLabel = "HOST:PORT",
-            description = "Its Raft address, if that is not the old one any more.")
+            description = "The node's Raft address, if it has changed.")
     private @Nullable String raddr;
 
     @Mixin
@@ -72,11 +68,11 @@ final class RecoverCommand implements Callable<Integer> {
                 found.others()
                         .forEach(other -> out.println("  " + other.id() + " at " + other.raftAddress() + ": "
                                 + (other.answer() == null ? "no answer" : other.answer())));
-                out.println(
-                        "What only they had is lost: the newest messages, and what was done with older ones, which come"
-                                + " again. If another directory survived, recover the one with the highest last term, then index.");
+                out.println("Changes that only these members had are lost: the newest messages, and acks of "
+                        + "older ones, which will be redelivered. If another directory survived, recover "
+                        + "the one with the highest last term, then index.");
                 out.flush();
-                question.ask("Let " + found.id() + " go on without them?");
+                question.ask("Let " + found.id() + " continue without them?");
                 return true;
             });
             out.println(contents.id()

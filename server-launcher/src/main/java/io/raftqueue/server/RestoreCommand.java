@@ -22,25 +22,24 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Makes the directory of a new cluster's first node out of a backup. */
+/** Restores a backup into the data directory of a new cluster's first node. */
 @Command(
         name = "restore",
         customSynopsis = "queue restore FILE|- DIR",
-        description =
-                "Make a data directory out of a backup. The node that starts with it is the first one of a new cluster;"
-                        + " others join it with empty directories.",
+        description = "Restore a backup into a new data directory. The node that starts with it is the first "
+                + "member of a new cluster; other nodes join with empty directories.",
         footer = {
             "",
-            "Exit codes: 0 when the directory has the whole backup; 1 when it has nothing of it (the reason is printed);",
-            "2 for a wrong command line."
+            "Exit codes: 0 if the whole backup was restored; 1 if nothing was restored (see stderr);",
+            "2 on a usage error."
         })
 final class RestoreCommand implements Callable<Integer> {
     private static final int PIECE = 256 << 10;
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "What \"queue backup\" wrote; - is stdin.")
+    @Parameters(index = "0", paramLabel = "FILE", description = "A file written by \"queue backup\", or - for stdin.")
     private String backup = "";
 
-    @Parameters(index = "1", paramLabel = "DIR", description = "A new or empty directory, for -dir.")
+    @Parameters(index = "1", paramLabel = "DIR", description = "A new or empty directory, to use as -dir.")
     private String directory = "";
 
     @Spec
@@ -54,13 +53,13 @@ final class RestoreCommand implements Callable<Integer> {
                 backup.equals("-") ? System.in : Files.newInputStream(Path.of(Given.atHome(backup))), PIECE)) {
             content = BackupRestore.restore(stream, target);
         } catch (NoSuchFileException e) {
-            throw CommandFailure.runtime("there is no file " + backup + ": give what \"queue backup\" wrote");
+            throw CommandFailure.runtime("there is no file " + backup + ": specify a file written by \"queue backup\"");
         } catch (FileSystemException e) {
             throw CommandFailure.runtime("nothing was restored, because " + backup + " cannot be read or " + target
-                    + " not written (" + e + "): see to that, and run this again");
+                    + " cannot be written (" + e + "): fix the cause and try again");
         } catch (IOException e) {
-            throw CommandFailure.runtime(backup + " is no whole backup, and nothing of it was restored: "
-                    + CommandFailure.oneLine(e) + "; take another one");
+            throw CommandFailure.runtime(backup + " is not a complete backup, and nothing was restored: "
+                    + CommandFailure.oneLine(e) + "; use another backup");
         } catch (IllegalStateException e) {
             throw CommandFailure.runtime("nothing was restored: " + CommandFailure.oneLine(e));
         }

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs a line when the node's role, its leader or the members have changed, or a leader is missing for long. */
+/** Logs changes of the node's role, leader or members, and warns when there is no leader for too long. */
 final class RoleLines implements NodeListener {
     private static final Logger LOG = LoggerFactory.getLogger(RoleLines.class);
 
-    /** An election or a join makes several changes in a row. Only the last is logged, after this time. */
+    /** An election or a join causes several changes in a row. Only the last one is logged, after this delay. */
     private static final long SETTLE_MILLIS = 100;
 
-    /** A removal is logged only if it lasts: a node that joins again first reads its old removal. */
+    /** A removal is logged only if it lasts this long: a node that rejoins first replays its old removal. */
     private static final long REMOVED_MILLIS = 1_000;
 
     private static final long LEADERLESS_MILLIS = 5_000;
@@ -44,7 +44,9 @@ final class RoleLines implements NodeListener {
     @GuardedBy("this")
     private String last = "";
 
-    /** @param joining whether this node asks to join now: then an old removal is no reason to stop it */
+    /**
+     * @param joining whether this node is currently joining, in which case an old removal is no reason to stop it
+     */
     RoleLines(RaftNode node, ScheduledExecutorService scheduler, BooleanSupplier joining) {
         this.node = node;
         this.scheduler = scheduler;
@@ -110,10 +112,10 @@ final class RoleLines implements NodeListener {
         leaderless = null;
         NodeStatus status = node.status();
         if (describe(status) == null && !isNewcomer(status) && !status.failed()) {
-            // The line about the next leader must appear, even if it is the same one.
+            // The next leader must be logged even if it is the same node.
             last = "";
             LOG.warn(
-                    "{} has seen no leader of cluster {} for {} s ({}): requests wait, then are answered 503",
+                    "{} has seen no leader of cluster {} for {} s ({}): requests wait, then fail with 503",
                     status.id(),
                     status.clusterId(),
                     LEADERLESS_MILLIS / 1_000,
@@ -129,14 +131,14 @@ final class RoleLines implements NodeListener {
         }
     }
 
-    /** Whether this node has not yet read the entry that adds it. */
+    /** Whether this node has not yet received the entry that adds it. */
     private static boolean isNewcomer(NodeStatus status) {
         return !status.removed()
                 && !status.members().isEmpty()
                 && status.members().stream().noneMatch(MemberStatus::self);
     }
 
-    /** The line to log; null if the node does not belong to a cluster yet, or if there is no leader. */
+    /** Returns the line to log, or null if the node is not in a cluster yet or there is no leader. */
     static @Nullable String describe(NodeStatus status) {
         if (status.clusterId() == null) {
             return null;

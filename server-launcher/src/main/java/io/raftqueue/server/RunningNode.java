@@ -22,15 +22,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running node with its HTTP interface, which answers even before the node has a leader.
+ * A running node and its HTTP server, which responds even before the node has a leader.
  *
- * @param startedAsVoter whether the node was a voter by its directory, before it could accept requests
+ * @param startedAsVoter whether the data directory made the node a voter before it accepted any request
  */
 record RunningNode(
         RaftNode node, HttpAdapter http, @Nullable JmxPort jmx, boolean startedAsVoter) implements AutoCloseable {
-    /** @throws CommandFailure (exit code 1) with one line, for any failure */
+    /**
+     * @throws CommandFailure (exit code 1) with a one-line message on any failure
+     */
     static RunningNode start(Settings settings, NodeListener listener) {
-        // Checked before the node starts, so that a wrong command line does not start a new cluster.
+        // Checked before the node starts, so that a bad command line does not bootstrap a new cluster.
         checkFree("-haddr", settings.http());
         if (settings.protection().access() != null) {
             checkAccess(settings.protection().access());
@@ -66,7 +68,7 @@ record RunningNode(
             throw CommandFailure.runtime(CommandFailure.oneLine(e));
         } catch (IllegalStateException e) {
             throw CommandFailure.runtime("HTTP cannot listen on -haddr=" + settings.http() + ": "
-                    + CommandFailure.oneLine(e) + ": stop what uses it, or give another -haddr");
+                    + CommandFailure.oneLine(e) + ": stop the process that uses it, or choose another -haddr");
         }
     }
 
@@ -84,7 +86,7 @@ record RunningNode(
                     Objects.requireNonNull(protection.access()));
         } catch (IOException e) {
             throw CommandFailure.runtime("JMX cannot listen on -jmx=" + protection.jmxPort() + " ("
-                    + CommandFailure.oneLine(e) + "): stop what uses it, or give another -jmx");
+                    + CommandFailure.oneLine(e) + "): stop the process that uses it, or choose another -jmx");
         }
     }
 
@@ -128,7 +130,7 @@ record RunningNode(
         InetSocketAddress socketAddress = address.resolve();
         if (socketAddress.isUnresolved()) {
             throw CommandFailure.runtime("the host of " + source + "=" + address
-                    + " cannot be resolved: correct the name, or make this machine's resolver know it");
+                    + " cannot be resolved: check the name and this machine's DNS configuration");
         }
         // Binds the port without listening, so that no client can connect to this probe.
         try (var probe = new Socket()) {
@@ -136,11 +138,11 @@ record RunningNode(
             probe.bind(socketAddress);
         } catch (IOException e) {
             throw CommandFailure.runtime("cannot listen on " + source + "=" + address + " (" + CommandFailure.oneLine(e)
-                    + "): stop what uses it, or give another " + source);
+                    + "): stop the process that uses it, or choose another " + source);
         }
     }
 
-    /** Accepts no more requests, finishes those in flight, and closes the node. */
+    /** Stops accepting requests, finishes those in flight, and closes the node. */
     @Override
     public void close() {
         if (jmx != null) {

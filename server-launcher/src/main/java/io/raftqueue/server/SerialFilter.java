@@ -4,8 +4,8 @@ import java.io.ObjectInputFilter;
 import java.io.ObjectInputFilter.Status;
 
 /**
- * Refuses Java deserialization in the whole JVM, as a second defence: RaftQueue never uses it, but JGroups has code for
- * it. Only JMX clients such as JConsole need it, so it is allowed on the threads of RMI, for the classes of JMX.
+ * Blocks Java deserialization JVM-wide, as defense in depth: RaftQueue never uses it, but JGroups has code for it. Only
+ * JMX clients such as JConsole need it, so JMX classes are allowed on RMI threads.
  */
 final class SerialFilter {
     private static final String RMI_THREADS = "RMI TCP Connection";
@@ -17,7 +17,7 @@ final class SerialFilter {
 
     private SerialFilter() {}
 
-    /** Call it before anything else. A filter that the user set by -Djdk.serialFilter stays. */
+    /** Installs the filter. Must be called first. A filter set with -Djdk.serialFilter is kept. */
     static void install() {
         if (ObjectInputFilter.Config.getSerialFilter() == null) {
             ObjectInputFilter.Config.setSerialFilter(SerialFilter::check);

@@ -29,15 +29,17 @@ import picocli.CommandLine.Mixin;
             "       queue list|set|dead|requeue|move|purge|delete ...",
             "       queue context|completion"
         },
-        description = "A node of a durable FIFO queue replicated by Raft, with HTTP and JMX.",
+        description = "Run a node of RaftQueue, a durable FIFO queue replicated with Raft, with HTTP and JMX "
+                + "interfaces.",
         footer = {
             "",
-            "Every flag can also come from the environment: RAFTQUEUE_ID, RAFTQUEUE_LEADER, ...; a flag wins.",
-            "Flags take -id x, -id=x and --id=x; booleans -leader, -leader=true|false|1|0|t|f.",
-            "A node with none of -leader, -paddr and -members waits until it is joined, or goes on with its data.",
+            "Every flag has an environment variable (RAFTQUEUE_ID, RAFTQUEUE_LEADER, ...); the flag takes"
+                    + " precedence.",
+            "Flag syntax: -id x, -id=x or --id=x. Booleans: -leader or -leader=true|false|1|0|t|f.",
+            "Without -leader, -paddr or -members, a node resumes from its data directory or waits to be " + "joined.",
             "",
-            "Exit codes: 0 after SIGTERM, SIGINT, -h and -V; 1 when it fails at run time; 2 for a wrong command line.",
-            "stdout has a line for the start and each change of role, stderr has warnings and errors."
+            "Exit codes: 0 after SIGTERM, SIGINT, -h or -V; 1 on a runtime failure; 2 on a usage error.",
+            "Startup and role changes are logged to stdout, warnings and errors to stderr."
         })
 final class ServeCommand implements Callable<Integer>, ServerOptions.Program {
     private static final Logger LOG = LoggerFactory.getLogger(ServeCommand.class);
@@ -59,7 +61,7 @@ final class ServeCommand implements Callable<Integer>, ServerOptions.Program {
     @Override
     public @Nullable Integer call() {
         for (String name : Flags.unknown(environment)) {
-            LOG.warn("{} is no setting, and is ignored: -h lists all", name);
+            LOG.warn("{} is not a known setting and is ignored: -h lists all flags", name);
         }
         return new NodeRun(Settings.of(flags, environment)).run();
     }

@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checked settings of a node.
+ * The validated settings of a node.
  *
  * @param directory the path as given
- * @param raftBind where to listen for Raft; null for the advertised address
+ * @param raftBind the Raft listen address; null to use the advertised address
  * @param httpJoin HTTP address of a node whose cluster to join; null without -paddr
- * @param hosts host names by which browsers may reach the HTTP address
- * @param members {@code id=host:port} of the fixed first membership; empty without -members
- * @param protection what keeps strangers out
+ * @param hosts host names that browsers may use for the HTTP address
+ * @param members {@code id=host:port} of each initial member; empty without -members
+ * @param protection the TLS, access and JMX settings
  */
 record Settings(
         String id,
@@ -59,11 +59,12 @@ record Settings(
     static Settings of(Flags flags, Map<String, String> environment) {
         Given<String> id = Given.text("id", flags.id, environment, "");
         if (id.value().isEmpty()) {
-            throw CommandFailure.usage("-id is missing: every server needs a unique name, as in -id=node01");
+            throw CommandFailure.usage("-id is missing: every node needs a unique name, as in -id=node01");
         }
         if (!isId(id.value())) {
             throw CommandFailure.usage(id.source() + "=" + id.value()
-                    + " cannot be a name: use 1 to 128 of the letters A-Z a-z, digits, dot, dash and underscore");
+                    + " is not a valid name: use 1 to 128 of the letters A-Z a-z, digits, dot, dash and "
+                    + "underscore");
         }
         Given<Boolean> leader = Flags.bool("leader", flags.leader, environment);
         Given<String> paddr = Given.text("paddr", flags.paddr, environment, "");
@@ -84,7 +85,8 @@ record Settings(
         HostPort httpJoin = paddr.value().isEmpty() ? null : Given.address(paddr.source(), paddr.value(), Use.TO_REACH);
         HostPort listening = raftBind == null ? raft : raftBind;
         if (listening.port() == http.port() && listening.host().equals(http.host())) {
-            throw CommandFailure.usage("Raft and HTTP cannot share " + http + ": give -raddr or -haddr another port");
+            throw CommandFailure.usage(
+                    "Raft and HTTP cannot share " + http + ": use another port for -raddr or -haddr");
         }
         Protection protection = Protection.of(flags, environment, id.value());
         if (!Flags.bool("insecure", flags.insecure, environment).value()) {
@@ -117,11 +119,12 @@ record Settings(
     private static void checkOneBeginning(Given<Boolean> leader, Given<String> paddr, Given<String> members) {
         if (leader.value() && !paddr.value().isEmpty()) {
             throw CommandFailure.usage(leader.source() + " starts a new cluster, " + paddr.source()
-                    + " joins an existing one: leave one of them out");
+                    + " joins an existing one: remove one of them");
         }
         if (!members.value().isEmpty() && (leader.value() || !paddr.value().isEmpty())) {
-            throw CommandFailure.usage(members.source() + " says who begins the cluster, so it goes with neither "
-                    + "-leader nor -paddr: leave " + (leader.value() ? leader.source() : paddr.source()) + " out");
+            throw CommandFailure.usage(members.source()
+                    + " lists the initial members and cannot be combined with -leader or -paddr: leave "
+                    + (leader.value() ? leader.source() : paddr.source()) + " out");
         }
     }
 
@@ -133,8 +136,8 @@ record Settings(
         for (String name : names) {
             if (!HOST.matcher(name).matches()) {
                 throw CommandFailure.usage(
-                        hosts.source() + ": '" + name
-                                + "' is no host name: write names without ports, as in -host=queue1.internal,queue.example.org");
+                        hosts.source() + ": '" + name + "' is not a valid host name: use names without ports, as in "
+                                + "-host=queue1.internal,queue.example.org");
             }
         }
         return names;
@@ -148,26 +151,26 @@ record Settings(
         for (String member : members.value().split("\\s*[,;]\\s*|\\s+", -1)) {
             int equals = member.indexOf('=');
             if (equals < 1 || !isId(member.substring(0, equals))) {
-                throw CommandFailure.usage(members.source() + ": '" + member
-                        + "' is no member: write node01=host1:3001,node02=host2:3001,node03=host3:3001");
+                throw CommandFailure.usage(members.source() + ": '" + member + "' is not a valid member: write "
+                        + "node01=host1:3001,node02=host2:3001,node03=host3:3001");
             }
             HostPort address = Given.address(members.source(), member.substring(equals + 1), Use.TO_REACH);
             if (parsed.containsValue(address)) {
-                throw CommandFailure.usage(members.source() + ": two members have the address " + address
-                        + ": every member needs its own");
+                throw CommandFailure.usage(
+                        members.source() + ": two members have the address " + address + ": addresses must be unique");
             }
             if (parsed.put(member.substring(0, equals), address) != null) {
                 throw CommandFailure.usage(members.source() + ": " + member.substring(0, equals)
-                        + " is there twice: every member needs its own name");
+                        + " is listed twice: member ids must be unique");
             }
         }
         if (parsed.size() > MAX_MEMBERS) {
             throw CommandFailure.usage(
-                    members.source() + " has " + parsed.size() + " members: at most " + MAX_MEMBERS + " make sense");
+                    members.source() + " has " + parsed.size() + " members: at most " + MAX_MEMBERS + " are supported");
         }
         if (!parsed.containsKey(self)) {
-            throw CommandFailure.usage(members.source() + " does not name " + self
-                    + ": the list is the same on every node and contains each of them");
+            throw CommandFailure.usage(members.source() + " does not include " + self
+                    + ": the list must be the same on every node and include all of them");
         }
         return parsed;
     }
@@ -199,13 +202,14 @@ record Settings(
             return true;
         } catch (UnknownHostException e) {
             throw CommandFailure.runtime("the host of " + source + "=" + address
-                    + " cannot be resolved: correct the name, or make this machine's resolver know it");
+                    + " cannot be resolved: check the name and this machine's DNS configuration");
         }
     }
 
     /**
-     * The shell leaves {@code -dir=~/queue} as it is, and a file with Windows line ends adds a character. What was meant
-     * counts, unless a directory has the odd name: it may have the node's data.
+     * Normalizes the directory: the shell does not expand {@code -dir=~/queue}, and a file with Windows line endings
+     * adds a carriage return. If a directory with the literal name exists, it is used instead, because it may hold the
+     * node's data.
      */
     private static String directory(Given<String> given) {
         String typed = given.value();
@@ -213,7 +217,7 @@ record Settings(
         String meant = Given.atHome(typed.strip());
         if (!meant.equals(typed) && Files.isDirectory(Path.of(typed))) {
             LOG.warn(
-                    "{}: uses the directory that is called \"{}\", because it exists, and not {}",
+                    "{}: using the existing directory named \"{}\" instead of {}",
                     given.source(),
                     typed.replace("\r", "\\r"),
                     meant);
@@ -227,11 +231,11 @@ record Settings(
             Path unused = Path.of(directory);
         } catch (InvalidPathException e) {
             throw CommandFailure.runtime(
-                    "-dir=" + directory + " cannot be a directory (" + e.getReason() + "): give another path");
+                    "-dir=" + directory + " is not a valid path (" + e.getReason() + "): use another directory");
         }
     }
 
-    /** The host names that browsers may use: those of -host, and the one that the other members use. */
+    /** Returns the host names that browsers may use: those of -host, and the advertised one. */
     String[] browserNames() {
         String known = advertisedHttp().host();
         return Stream.concat(
@@ -241,17 +245,21 @@ record Settings(
                 .toArray(String[]::new);
     }
 
-    /** How other machines reach this one, also if HTTP is for this one alone, as behind a proxy. */
+    /**
+     * Returns the host that other machines use for this one, even if HTTP listens only on loopback, as behind a proxy.
+     */
     String hostForOthers() {
         return isLoopback("-haddr", http) ? raft.host() : advertisedHttp().host();
     }
 
-    /** The HTTP address for clients. If that is all interfaces, it has the host that the other members use. */
+    /**
+     * Returns the HTTP address for clients. If HTTP listens on all interfaces, the host is that of the Raft address.
+     */
     HostPort advertisedHttp() {
         return http.host().isEmpty() ? new HostPort(raft.host(), http.port()) : http;
     }
 
-    /** What {@code POST /join} takes. */
+    /** Returns the request body for {@code POST /join}. */
     String joinBody() {
         return JsonNodeFactory.instance
                 .objectNode()

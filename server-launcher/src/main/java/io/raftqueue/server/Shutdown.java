@@ -8,11 +8,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Closes the node on SIGTERM and SIGINT. The hook ends the JVM itself, to exit with 0, not with 143 or 130. */
+/** Closes the node on SIGTERM and SIGINT. The hook halts the JVM so that the exit code is 0 instead of 143 or 130. */
 final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
-    /** Less than the ten seconds that the page promises, and that Docker gives by default. */
+    /** Less than the ten seconds that the documentation promises and that Docker allows by default. */
     private static final Duration LIMIT = Duration.ofSeconds(9);
 
     private static final AtomicReference<Shutdown> LATEST = new AtomicReference<>();
@@ -25,7 +25,7 @@ final class Shutdown {
     }
 
     /**
-     * Takes the place of an earlier one.
+     * Installs a shutdown hook, replacing any earlier one.
      *
      * @param close must be safe to call at any time, from any thread
      */
@@ -39,7 +39,7 @@ final class Shutdown {
         return shutdown;
     }
 
-    /** From now on the caller closes the node, and its exit code counts. */
+    /** Disables the hook: from now on the caller closes the node and sets the exit code. */
     void exiting() {
         exiting = true;
     }
@@ -54,7 +54,7 @@ final class Shutdown {
                     try {
                         close.run();
                     } catch (RuntimeException e) {
-                        LOG.warn("not everything could be closed: {}", CommandFailure.oneLine(e), e);
+                        LOG.warn("graceful shutdown failed: {}", CommandFailure.oneLine(e), e);
                     } finally {
                         closed.countDown();
                     }
@@ -64,9 +64,7 @@ final class Shutdown {
         closer.start();
         try {
             if (!closed.await(LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn(
-                        "still not closed after {} s: leaving as a crash would, which loses nothing",
-                        LIMIT.toSeconds());
+                LOG.warn("still not closed after {} s: forcing exit, which loses no data", LIMIT.toSeconds());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

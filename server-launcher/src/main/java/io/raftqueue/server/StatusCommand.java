@@ -29,17 +29,16 @@ import picocli.CommandLine.Spec;
             "queue status [HOST:PORT] [--ca=FILE] [--token-file=FILE]",
             "       queue status --watch[=SECONDS] [--server=HOST:PORT,...] [--ca=FILE] [--token-file=FILE]"
         },
-        description =
-                "Print the members of the cluster as the node at this HTTP address sees them. With --watch, ask all"
-                        + " nodes again and again, and show what is wrong first.",
+        description = "Show the cluster's members as seen by the node at this HTTP address. With --watch, poll "
+                + "all nodes continuously and list problems first.",
         footer = {
             "",
-            "Exit codes: 0 when that node serves; 1 when it does not (the reason is printed), or nothing answers;",
-            "2 for a wrong command line."
+            "Exit codes: 0 if the node is ready; 1 if it is not (the reason is printed) or does not " + "respond;",
+            "2 on a usage error."
         })
 final class StatusCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    /** The beginning of the line in {@code /readyz} that has the reason. */
+    /** The prefix of the line in {@code /readyz} that gives the reason. */
     private static final String NOT_READY = "[-] ready: ";
 
     @Parameters(
@@ -53,7 +52,7 @@ final class StatusCommand implements Callable<Integer> {
             arity = "0..1",
             fallbackValue = "2",
             paramLabel = "SECONDS",
-            description = "Look again after so many seconds; 2 unless given. A pipe gets a line of JSON each time.")
+            description = "Refresh at this interval (default 2). When piped, print one JSON line per refresh.")
     private @Nullable Integer watch;
 
     @Mixin
@@ -67,7 +66,7 @@ final class StatusCommand implements Callable<Integer> {
         ClusterClient cluster = options.connect(address);
         if (watch != null) {
             if (watch < 1) {
-                throw CommandFailure.usage("--watch=" + watch + " is below 1");
+                throw CommandFailure.usage("--watch=" + watch + " is invalid: use 1 or more");
             }
             return new StatusWatch(cluster, options.output(), Duration.ofSeconds(watch)).run();
         }
@@ -75,7 +74,7 @@ final class StatusCommand implements Callable<Integer> {
         HostPort node = firstThatAnswers(client, cluster.servers());
         JsonNode stats = json(client, node, "/stats");
         JsonNode members = json(client, node, "/members").path("members");
-        // The name of a leader is not enough: its disk may hang, or this node may have left the cluster.
+        // Knowing a leader does not imply readiness: its disk may hang, or this node may have left the cluster.
         String notReady = notReady(get(client, node, "/readyz"));
         var rows = new ArrayList<List<String>>();
         rows.add(List.of("ID", "ROLE", "RAFT", "HTTP", "LAG", "LAST CONTACT"));
@@ -99,7 +98,7 @@ final class StatusCommand implements Callable<Integer> {
         return notReady == null ? 0 : CommandFailure.RUNTIME;
     }
 
-    /** Or the last one, which then is asked, and so tells why it does not answer. */
+    /** Returns the first server that responds, or else the last one, whose error the caller then reports. */
     private static HostPort firstThatAnswers(NodeClient client, List<HostPort> servers) throws InterruptedException {
         int last = servers.size() - 1;
         for (HostPort server : servers.subList(0, last)) {
@@ -107,7 +106,7 @@ final class StatusCommand implements Callable<Integer> {
                 var unused = client.get(server, "/stats");
                 return server;
             } catch (IOException e) {
-                // If it is a member, the next one shows that it is not reached.
+                // If it is a member, the next server reports it as unreachable.
             }
         }
         return servers.get(last);
@@ -130,7 +129,7 @@ final class StatusCommand implements Callable<Integer> {
         return id + " does not serve: " + notReady;
     }
 
-    /** What is wrong with the cluster, as far as nodes of any release tell. */
+    /** Returns the cluster problems that can be detected on nodes of any release. */
     static List<String> findings(JsonNode stats, JsonNode members) {
         var found = new ArrayList<String>();
         String shortage = shortage(members);
@@ -144,7 +143,10 @@ final class StatusCommand implements Callable<Integer> {
         return found;
     }
 
-    /** What the members that are not reached mean for the cluster; null if all are, or it is no news. */
+    /**
+     * Describes the effect of unreachable voters on the quorum. Returns null if all are reachable, or if the quorum is
+     * already lost, which is reported elsewhere.
+     */
     static @Nullable String shortage(JsonNode members) {
         var silent = new ArrayList<String>();
         int voters = 0;
@@ -182,24 +184,25 @@ final class StatusCommand implements Callable<Integer> {
         try {
             return client.get(node, path);
         } catch (IOException e) {
-            throw CommandFailure.runtime("no answer from " + node + " (" + NodeClient.reason(e)
-                    + "): start a node there, or give the -haddr of one that runs");
+            throw CommandFailure.runtime("no response from " + node + " (" + NodeClient.reason(e)
+                    + "): start a node there, or specify the -haddr of a running node");
         }
     }
 
     private static JsonNode json(NodeClient client, HostPort node, String path) throws InterruptedException {
         NodeClient.Answer answer = get(client, node, path);
         if (answer.wantsHttps()) {
-            throw CommandFailure.runtime(node + " speaks https: add --ca=FILE, the ca.pem of its cluster, and"
-                    + " --token-file=FILE if it asks for tokens");
+            throw CommandFailure.runtime(
+                    node + " requires https: add --ca=FILE with the cluster's ca.pem, and --token-file=FILE if it "
+                            + "requires tokens");
         }
         if (answer.status() == 401 || answer.status() == 403) {
-            throw CommandFailure.runtime(node + path + " answered " + answer.detail()
-                    + "; give the token by --token-file=FILE or in " + Login.TOKEN);
+            throw CommandFailure.runtime(node + path + " responded with " + answer.detail()
+                    + "; pass the token with --token-file=FILE or in " + Login.TOKEN);
         }
         if (answer.status() != 200 || !answer.json().isObject()) {
-            throw CommandFailure.runtime(
-                    node + path + " answered " + answer.detail() + ": give the HTTP address of a RaftQueue node");
+            throw CommandFailure.runtime(node + path + " responded with " + answer.detail()
+                    + ": specify the HTTP address of a RaftQueue node");
         }
         return answer.json();
     }

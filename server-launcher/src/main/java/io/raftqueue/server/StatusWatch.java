@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a cluster again and again: what is wrong, then its nodes and queues. A terminal is drawn anew, and a pipe gets a
- * line of JSON each time.
+ * Polls a cluster and shows its problems, nodes and queues. Redraws the screen on a terminal, and prints one JSON line
+ * per poll to a pipe.
  */
 final class StatusWatch {
     private static final int MOST_QUEUES = 20;
@@ -34,7 +34,7 @@ final class StatusWatch {
     private final ClusterClient client;
     private final Output out;
     private final Duration every;
-    /** How many messages came into each queue and left it, until the last look. */
+    /** The sent and received totals of each queue at the last poll. */
     private Map<String, long[]> before = new HashMap<>();
 
     private long lookedAt;
@@ -45,7 +45,7 @@ final class StatusWatch {
         this.every = every;
     }
 
-    /** Ends with the process, or when nobody reads any more. */
+    /** Runs until the process exits or stdout is closed. */
     int run() throws InterruptedException {
         ExecutorService threads = Executors.newCachedThreadPool(task -> {
             var thread = new Thread(task, "watch");
@@ -58,7 +58,7 @@ final class StatusWatch {
                 round = round(ClusterView.look(client, threads));
             } catch (CommandFailure failure) {
                 if (first) {
-                    throw failure; // probably the address is wrong
+                    throw failure; // the address is probably wrong
                 }
                 round = JsonNodeFactory.instance.objectNode().put("time", now());
                 round.putArray("wrong").add(CommandFailure.oneLine(failure));
@@ -77,7 +77,7 @@ final class StatusWatch {
         return Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
     }
 
-    /** What was seen, as a pipe gets it. */
+    /** Converts a view into the JSON that is printed to a pipe. */
     ObjectNode round(ClusterView seen) {
         long at = System.nanoTime();
         double seconds = before.isEmpty() ? 0 : (at - lookedAt) / 1e9;
@@ -134,7 +134,7 @@ final class StatusWatch {
         return row;
     }
 
-    /** The same for people. */
+    /** Formats the JSON of a poll for a terminal. */
     static List<String> lines(JsonNode round) {
         var lines = new ArrayList<String>();
         lines.add("cluster " + Output.orDash(round.path("cluster").asText("")) + ", leader "
@@ -143,7 +143,7 @@ final class StatusWatch {
         lines.add("");
         round.path("wrong").forEach(text -> lines.add("! " + text.asText()));
         if (round.path("wrong").isEmpty()) {
-            lines.add("all is well");
+            lines.add("no problems found");
         }
         if (round.path("members").isEmpty()) {
             return lines;
@@ -169,7 +169,7 @@ final class StatusWatch {
                 bytes(member.path("logBytes").asDouble(-1)));
     }
 
-    /** Those with the oldest messages first. */
+    /** Formats the queues, those with the oldest messages first. */
     private static List<String> queues(JsonNode queues) {
         var sorted = new ArrayList<JsonNode>();
         queues.forEach(sorted::add);
@@ -194,13 +194,13 @@ final class StatusWatch {
         return lines;
     }
 
-    /** How long its oldest message waits, in milliseconds. */
+    /** Returns the age of the queue's oldest message, in milliseconds. */
     private static long age(JsonNode queue) {
         String age = queue.path("oldestAge").asText("0ms");
         return Long.parseLong(age.substring(0, age.length() - 2));
     }
 
-    /** Such as {@code 1.5 GiB}; a dash if it is not known. */
+    /** Formats a size, such as {@code 1.5 GiB}, or a dash if it is unknown. */
     private static String bytes(double count) {
         if (count < 0) {
             return "-";

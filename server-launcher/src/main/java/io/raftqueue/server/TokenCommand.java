@@ -19,36 +19,33 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Makes the token of a client. */
+/** Creates a client token. */
 @Command(
         name = "token",
         customSynopsis = "queue token NAME ROLES [QUEUES] [rate=100/s] [-access=FILE]",
-        description = "Make a token for a client, print it once, and add its hash to the access file.",
+        description = "Create a client token, print it once, and add its hash to the access file.",
         footer = {
             "",
-            "stdout has only the token, so \"queue token shop send > shop.token\" keeps it in a file.",
-            "Exit codes: 0 when the token is valid; 1 when the file cannot be used; 2 for a wrong command line."
+            "Only the token goes to stdout, so \"queue token shop send > shop.token\" saves it to a file.",
+            "Exit codes: 0 on success; 1 if the access file cannot be used; 2 on a usage error."
         })
 final class TokenCommand implements Callable<Integer> {
     @Option(
             names = {"-access", "--access"},
             paramLabel = "FILE",
-            description = "The access file of the nodes. Default: " + Settings.DEFAULT_ACCESS + ".")
+            description = "The nodes' access file. Default: " + Settings.DEFAULT_ACCESS + ".")
     private String access = Settings.DEFAULT_ACCESS;
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "Name of the client, as the log of changes has it.")
+    @Parameters(index = "0", paramLabel = "NAME", description = "Client name, as shown in the audit log.")
     private String name = "";
 
-    @Parameters(
-            index = "1",
-            paramLabel = "ROLES",
-            description = "One or several of send, receive, browse and admin, with commas.")
+    @Parameters(index = "1", paramLabel = "ROLES", description = "Comma-separated roles: send, receive, browse, admin.")
     private String roles = "";
 
     @Parameters(
             index = "2..*",
             paramLabel = "QUEUES",
-            description = "The queues for which this holds, such as orders or orders*,mails. Default: all.")
+            description = "Queues that the roles apply to, such as orders or orders*,mails. Default: all.")
     private List<String> more = List.of();
 
     @Spec
@@ -58,13 +55,13 @@ final class TokenCommand implements Callable<Integer> {
         return Stream.of(ClientRole.values()).anyMatch(role -> role.word().equalsIgnoreCase(word));
     }
 
-    /** What to say if others can read the file to which the token went; null if it is none, or only its owner can. */
+    /** Returns a warning if stdout is a world-readable file, and null otherwise. */
     static @Nullable String exposed(Path stdout) {
         try {
             Path file = stdout.toRealPath();
             return Files.isRegularFile(file)
                             && Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)
-                    ? "Everybody on this machine can read it in " + file + ": chmod 600 " + file
+                    ? "Every user on this machine can read the token in " + file + ": chmod 600 " + file
                     : null;
         } catch (IOException | UnsupportedOperationException e) {
             return null; // a pipe, or Windows
@@ -77,26 +74,26 @@ final class TokenCommand implements Callable<Integer> {
         String words = String.join(" ", roles, String.join(" ", more)).strip();
         if (!more.isEmpty() && isRole(more.get(0))) {
             String word = more.get(0);
-            throw CommandFailure.usage("no token for " + name + ": several roles go with commas, as in " + roles + ","
-                    + word + "; for a queue that is called so, write " + word + "," + word);
+            throw CommandFailure.usage("cannot create a token for " + name + ": separate roles with commas, as in "
+                    + roles + "," + word + "; for a queue with that name, write " + word + "," + word);
         }
         try {
             String token = AccessFile.addToken(Path.of(access), name, List.of(words));
             command.getOut().println(token);
             command.getOut().flush();
             command.getErr()
-                    .println("This is the token of " + name + " (" + words + "). It is shown only now; " + access
-                            + " has its hash. Nodes with that file accept it within seconds.");
+                    .println("Created a token for " + name + " (" + words + "). It is shown only once; " + access
+                            + " stores its hash. Nodes that use this file accept it within seconds.");
             String exposed = exposed(Path.of("/dev/stdout"));
             if (exposed != null) {
                 command.getErr().println(exposed);
             }
             return 0;
         } catch (IllegalArgumentException e) {
-            throw CommandFailure.usage("no token for " + name + ": " + CommandFailure.oneLine(e));
+            throw CommandFailure.usage("cannot create a token for " + name + ": " + CommandFailure.oneLine(e));
         } catch (IOException e) {
-            throw CommandFailure.runtime("no token for " + name + ": " + access + " cannot be written ("
-                    + CommandFailure.oneLine(e) + "): run this as the owner of that file, or give another -access");
+            throw CommandFailure.runtime("cannot create a token for " + name + ": " + access + " cannot be written ("
+                    + CommandFailure.oneLine(e) + "): run this as the file's owner, or choose another -access");
         }
     }
 }

@@ -8,15 +8,15 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What is wrong with a cluster, in the words of its nodes: each knows its own disk and certificate, and what it sees of the
- * others. Only that their releases differ is found here.
+ * Collects the problems that the nodes of a cluster report: each node knows its own disk and certificate, and its view
+ * of the others. Only a mix of releases is detected here.
  */
 final class Troubles {
     private Troubles() {}
 
-    /** Lists them; those for which requests fail or wait come first. */
+    /** Returns the problems, starting with those that make requests fail or block. */
     static Set<String> of(ClusterView now) {
-        Set<String> grave = new LinkedHashSet<>(); // nodes agree on most, which is said once
+        Set<String> grave = new LinkedHashSet<>(); // a set, because most problems are reported by several nodes
         Set<String> others = new LinkedHashSet<>();
         var byRelease = new TreeMap<String, List<String>>();
         boolean told = false;
@@ -38,13 +38,12 @@ final class Troubles {
         }
         if (!told) {
             grave.addAll(StatusCommand.findings(now.stats(), now.members()));
-            others.add("This release of the nodes does not tell what is wrong with disks and queues. Look at their"
-                    + " figures, or upgrade.");
+            others.add("The nodes' release does not report disk and queue problems. Check their metrics, or upgrade.");
         }
         if (byRelease.size() > 1) {
             var each = new ArrayList<String>();
             byRelease.forEach((release, ids) -> each.add(String.join(", ", ids) + " " + release));
-            others.add("The nodes run several releases: " + String.join("; ", each) + ". Finish the upgrade.");
+            others.add("The nodes run different releases: " + String.join("; ", each) + ". Finish the upgrade.");
         }
         grave.addAll(others);
         return grave;

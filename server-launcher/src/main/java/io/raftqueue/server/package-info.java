@@ -1,4 +1,4 @@
-/** The server: flags, start and stop of a node, and exit codes. */
+/** The server: flags, node startup and shutdown, and exit codes. */
 @NullMarked
 package io.raftqueue.server;
 

@@ -22,7 +22,7 @@ class DemoIT {
 
         assertThat(demo.awaitExit()).isZero();
 
-        assertThat(demo.out()).contains("Every answer was as expected.");
+        assertThat(demo.out()).contains("All responses were as expected.");
         assertThat(demo.out()).anyMatch(line -> line.matches(" *curl -X GET http://localhost:\\d+/recieve"));
         assertThat(demo.complaints()).isEmpty();
         assertThat(Files.exists(directoryOf(demo))).isFalse();
@@ -32,7 +32,7 @@ class DemoIT {
     @Tag("slow")
     void goesOnUntilCtrlC() throws Exception {
         NodeProcess demo = processes.start("demo");
-        demo.awaitLine("The nodes go on until Ctrl-C.*");
+        demo.awaitLine("The nodes keep running until Ctrl-C.*");
         Path directory = directoryOf(demo);
         assertThat(Files.exists(directory)).isTrue();
 

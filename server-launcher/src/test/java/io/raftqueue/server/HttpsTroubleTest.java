@@ -68,9 +68,9 @@ class HttpsTroubleTest {
                         .tls(Tls.pem(folder.resolve("certs/node01.pem")))
                         .access(access)
                         .start()) {
-            assertThat(status(http.address())).contains("speaks https: add --ca=FILE");
+            assertThat(status(http.address())).contains("requires https: add --ca=FILE");
             assertThat(status(http.address(), "--ca=" + ca))
-                    .contains("there is no token", "give the token by --token-file=FILE or in RAFTQUEUE_TOKEN");
+                    .contains("there is no token", "pass the token with --token-file=FILE or in RAFTQUEUE_TOKEN");
             assertThat(status(http.address(), "--ca=" + ca, "--token-file=" + token))
                     .contains("this needs role browse for all queues, and client shop has only: send");
             Path another = certificates(folder.resolve("others"), Instant.now(), Instant.now());

@@ -131,7 +131,7 @@ class SecureClusterIT {
         NodeProcess stranger = processes.start(
                 "-id=node05 -raddr=localhost:%d -haddr=localhost:%d -paddr=%s -tls=others -ca=certs/ca.pem -access=access.txt"
                         .formatted(raft, processes.freePort(), http));
-        stranger.awaitLine("node05 waits to join .*no TLS connection: .*");
+        stranger.awaitLine("node05 has been waiting to join .*no TLS connection: .*");
         await().atMost(NodeProcess.SOON)
                 .until(() -> nodes.stream()
                         .anyMatch(node ->

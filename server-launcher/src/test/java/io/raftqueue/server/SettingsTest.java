@@ -165,8 +165,7 @@ class SettingsTest {
         assertThatThrownBy(() -> settings(Map.of("RAFTQUEUE_HADDR", "nowhere"), "-id=a"))
                 .hasMessageStartingWith("address RAFTQUEUE_HADDR=nowhere is malformed: it has no port");
         assertThatThrownBy(() -> settings(Map.of("RAFTQUEUE_PADDR", "localhost:3002"), "-id=a", "-leader"))
-                .hasMessage(
-                        "-leader starts a new cluster, RAFTQUEUE_PADDR joins an existing one: leave one of them out");
+                .hasMessage("-leader starts a new cluster, RAFTQUEUE_PADDR joins an existing one: remove one of them");
     }
 
     @ParameterizedTest

@@ -64,7 +64,7 @@ class StatusWatchTest {
         JsonNode round = watch.round(view);
         assertThat(wrong(round)).isEmpty();
         assertThat(StatusWatch.lines(round))
-                .contains("all is well")
+                .contains("no problems found")
                 .anyMatch(line -> line.matches("node01 +Follower +0.2.0 +- +5.0 GiB +-"))
                 .anyMatch(line -> line.matches("orders +2 +0 +0 +0 +90s +0 +0"));
     }
@@ -84,7 +84,7 @@ class StatusWatchTest {
                 .containsExactly(
                         "node03 is not reached. Start it again.",
                         "The disk of node01 is slow. Check what else is writing to it.",
-                        "The nodes run several releases: node02 0.2.0; node01 0.3.0. Finish the upgrade.");
+                        "The nodes run different releases: node02 0.2.0; node01 0.3.0. Finish the upgrade.");
     }
 
     /** The releases before this command say less. */

@@ -25,35 +25,35 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A CA: its certificate, and the key that signs those of the nodes. The keys are of the kind that every TLS library knows
- * and that is fast at each handshake, EC P-256.
+ * A CA: its certificate, and the key that signs node certificates. Keys are EC P-256, which every TLS library supports
+ * and which makes handshakes fast.
  */
 public record Authority(X509Certificate certificate, PrivateKey key) {
-    /** Replacing the CA is work at every node and client, so it lasts. Its key is not on any machine that serves. */
+    /** Long, because replacing the CA affects every node and client. Its key is not kept on any node. */
     static final Duration LIFE = Duration.ofDays(3_650);
 
     /**
-     * Clients of Apple accept no certificate of a server for more than 825 days. A shorter one would need somebody each
-     * year who knows how to renew it, and gains little: a lost one can be locked out at once.
+     * Apple clients reject server certificates that are valid for more than 825 days. A shorter validity would need a
+     * renewal every year and gains little, because a compromised certificate can be locked out immediately.
      */
     static final Duration LIFE_OF_NODE = Duration.ofDays(730);
 
-    /** Another machine's clock may be behind. */
+    /** Certificates are backdated, because another machine's clock may be behind. */
     private static final Duration BEFORE = Duration.ofHours(24);
 
     private static final String ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
     private static final String COMMON_NAME = "2.5.4.3";
-    /** What RFC 5280 allows for a common name. */
+    /** The limit of RFC 5280. */
     private static final int LONGEST_COMMON_NAME = 64;
 
     private static final int DIGITAL_SIGNATURE = 0;
     private static final int SIGN_CERTIFICATES = 5;
     private static final int SIGN_REVOCATIONS = 6;
 
-    /** The certificate of a node, and its key. */
+    /** A node's certificate and key. */
     public record Issued(X509Certificate certificate, PrivateKey key) {}
 
-    /** Makes a CA with a new key. */
+    /** Creates a CA with a new key. */
     static Authority create(String name, Instant now) throws GeneralSecurityException {
         KeyPair keys = newKeys();
         byte[] issuer = name(name);
@@ -70,11 +70,10 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
     }
 
     /**
-     * Issues a certificate for a new key. The node uses it as a server, and as a client of the other members. It ends no
-     * later than the CA.
+     * Issues a certificate for a new key, for both server and client authentication. It expires no later than the CA.
      *
-     * @param member who it is, as the members know each other
-     * @param hosts DNS names and IP addresses at which clients reach it
+     * @param member the URI that identifies the node to other members
+     * @param hosts the DNS names and IP addresses that clients connect to
      */
     Issued issue(String member, String id, List<Host> hosts, Instant now) throws GeneralSecurityException {
         KeyPair keys = newKeys();
@@ -100,7 +99,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         return new Issued(parse(signed), keys.getPrivate());
     }
 
-    /** Whether the key is that of the certificate. */
+    /** Whether the private key matches the certificate. */
     boolean isWhole() throws GeneralSecurityException {
         byte[] sample = {1};
         Signature signature = Signature.getInstance("SHA256withECDSA");
@@ -112,7 +111,7 @@ public record Authority(X509Certificate certificate, PrivateKey key) {
         return signature.verify(signed);
     }
 
-    /** As the CA's own certificate has it; other tools compute it in another way. */
+    /** Returns the key identifier from the CA's certificate, because other tools compute it differently. */
     private byte[] keyIdOfCa() throws GeneralSecurityException {
         byte[] extension = certificate.getExtensionValue("2.5.29.14");
         // An octet string in an octet string, both shorter than 128 bytes.

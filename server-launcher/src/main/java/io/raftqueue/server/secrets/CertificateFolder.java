@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The files of one cluster: {@code ca.pem}, {@code ca.key}, and for each node a file with its key, its certificate and
- * that of the CA.
+ * The certificate files of one cluster: {@code ca.pem}, {@code ca.key}, and one file per node with its key, its
+ * certificate and the CA certificate.
  */
 public final class CertificateFolder {
     private static final String CA = "ca.pem";
@@ -39,9 +39,9 @@ public final class CertificateFolder {
     }
 
     /**
-     * Takes the CA that is there, or makes one.
+     * Loads the existing CA, or creates one.
      *
-     * @throws IllegalStateException if the files there cannot be used, with the reason and the cure
+     * @throws IllegalStateException if the existing files cannot be used; the message gives the cause and the remedy
      */
     public static CertificateFolder open(Path folder, String cluster, Instant now)
             throws IOException, GeneralSecurityException {
@@ -50,16 +50,16 @@ public final class CertificateFolder {
         if (Files.exists(certificate) != Files.exists(key)) {
             throw new IllegalStateException(
                     Files.exists(key)
-                            ? key + " is there, but its certificate " + certificate
-                                    + " is not: bring it back; every node" + " file ends with a copy of it"
-                            : certificate + " is there, but its key " + key
-                                    + " is not, so nothing can be signed: bring it"
-                                    + " back, or give -dir a new directory for a new CA");
+                            ? key + " exists, but its certificate " + certificate
+                                    + " is missing: restore it; every node file ends with a copy of it"
+                            : certificate + " exists, but its key " + key
+                                    + " is missing, so nothing can be signed: restore it, or use a new -dir"
+                                    + " to create a new CA");
         }
         if (!Files.exists(key)) {
             Files.createDirectories(folder);
             Authority created = Authority.create("RaftQueue CA of " + cluster, now);
-            // The key first: it is never written again.
+            // Write the key first: it is never written again.
             PrivateFile.write(key, PemWriter.of(created.key()));
             PrivateFile.writePublic(certificate, PemWriter.of(created.certificate()));
             return new CertificateFolder(folder, cluster, created, true);
@@ -71,20 +71,19 @@ public final class CertificateFolder {
                         .findFirst()
                         .filter(ECKey.class::isInstance)
                         .orElseThrow(() -> new IllegalStateException(
-                                key + " is no key as this command writes it (BEGIN PRIVATE KEY): sign with the tools"
-                                        + " that made it")));
+                                key + " is not a key in the format that this command writes (BEGIN PRIVATE "
+                                        + "KEY): sign with the tool that created it")));
         if (!known.isWhole()) {
-            throw new IllegalStateException(
-                    key + " is not the key of " + certificate + ": bring back the two that belong together");
+            throw new IllegalStateException(key + " is not the key of " + certificate + ": restore the matching pair");
         }
         if (known.certificate().getNotAfter().toInstant().isBefore(now)) {
             throw new IllegalStateException(
-                    certificate + " ended on " + day(known.certificate()) + ": give -dir a new directory for a new CA");
+                    certificate + " expired on " + day(known.certificate()) + ": use a new -dir to create a new CA");
         }
         return new CertificateFolder(folder, cluster, known, false);
     }
 
-    /** Whether the CA was made just now. */
+    /** Whether {@link #open} created the CA. */
     public boolean isNew() {
         return fresh;
     }
@@ -105,15 +104,15 @@ public final class CertificateFolder {
         return folder.resolve(id + ".pem");
     }
 
-    /** The certificate that the node has so far. */
+    /** Returns the node's current certificate, if any. */
     public Optional<X509Certificate> certificate(String id) throws IOException {
         return Files.exists(file(id)) ? firstCertificate(file(id)) : Optional.empty();
     }
 
     /**
-     * Writes the file of a node, in place of the one that it has.
+     * Writes a node's file, replacing any existing one.
      *
-     * @throws IllegalStateException if that one belongs to a node of another cluster
+     * @throws IllegalStateException if the existing file belongs to a node of another cluster
      */
     public X509Certificate issue(String id, List<Host> hosts, Instant now)
             throws IOException, GeneralSecurityException {
@@ -121,8 +120,8 @@ public final class CertificateFolder {
         String member = member(id);
         if (Files.exists(file(id))
                 && (before.isEmpty() || !names(before.get(), URI_NAME).contains(member))) {
-            throw new IllegalStateException(file(id) + " is there and is not of " + id + " in cluster " + cluster
-                    + ": give -dir another directory");
+            throw new IllegalStateException(file(id) + " exists and does not belong to " + id + " in cluster " + cluster
+                    + ": use another -dir");
         }
         Authority.Issued issued = authority.issue(member, id, hosts, now);
         PrivateFile.write(
@@ -133,7 +132,7 @@ public final class CertificateFolder {
         return issued.certificate();
     }
 
-    /** The nodes of this cluster that have a file here, each with its first DNS name or IP address. */
+    /** Returns the nodes of this cluster that have a file here, each with its first DNS name or IP address. */
     public SortedMap<String, String> nodes() throws IOException, GeneralSecurityException {
         var nodes = new TreeMap<String, String>();
         try (Stream<Path> files = Files.list(folder)) {
@@ -174,7 +173,7 @@ public final class CertificateFolder {
                         .toList();
     }
 
-    /** The last day of a certificate. */
+    /** Returns the expiry date of a certificate. */
     public static String day(X509Certificate certificate) {
         return certificate.getNotAfter().toInstant().toString().substring(0, 10);
     }

@@ -11,8 +11,8 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 
 /**
- * Writes the elements of DER (X.690) that a certificate has. Each method returns a whole element: its tag, its length and
- * its content. So a certificate reads in Java as it does in the RFC.
+ * Encodes the DER (X.690) elements that a certificate needs. Each method returns a complete element (tag, length and
+ * content), so that the Java code mirrors the RFC's structure.
  */
 final class DerWriter {
     private static final DateTimeFormatter UTC_TIME = DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'");
@@ -36,12 +36,12 @@ final class DerWriter {
         return value(0x02, value.toByteArray());
     }
 
-    /** Whole bytes. */
+    /** Encodes a bit string of whole bytes. */
     static byte[] bits(byte[] value) {
         return value(0x03, new byte[] {0}, value);
     }
 
-    /** Named bits, as of a key's usage: the first one is 0. The last byte ends with the last bit that is set. */
+    /** Encodes named bits, such as key usage, numbered from 0. Trailing zero bits are marked as unused. */
     static byte[] namedBits(int... set) {
         int bits = 0;
         for (int bit : set) {
@@ -61,7 +61,7 @@ final class DerWriter {
         content.write(40 * Integer.parseInt(arcs[0]) + Integer.parseInt(arcs[1]));
         for (int i = 2; i < arcs.length; i++) {
             int arc = Integer.parseInt(arcs[i]);
-            // Seven bits a byte, the highest first; all but the last byte have their top bit set.
+            // Seven bits per byte, most significant first; all but the last byte have their top bit set.
             for (int shift = 28; shift > 0; shift -= 7) {
                 if (arc >>> shift != 0) {
                     content.write(0x80 | (arc >>> shift & 0x7F));
@@ -76,7 +76,7 @@ final class DerWriter {
         return value(0x0C, value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** In seconds. Certificates write years from 2050 on in another form (RFC 5280, 4.1.2.5). */
+    /** Encodes a time to the second. Years from 2050 on use GeneralizedTime (RFC 5280, 4.1.2.5). */
     static byte[] time(Instant value) {
         ZonedDateTime utc = value.atZone(ZoneOffset.UTC);
         return utc.getYear() < 2050
@@ -84,12 +84,12 @@ final class DerWriter {
                 : value(0x18, ascii(GENERALIZED_TIME.format(utc)));
     }
 
-    /** A field with a number of its own, around whole elements. */
+    /** Encodes an explicitly tagged field around complete elements. */
     static byte[] field(int number, byte[]... elements) {
         return value(0xA0 | number, elements);
     }
 
-    /** A field whose number stands in place of the tag of its content. */
+    /** Encodes an implicitly tagged field, whose number replaces the tag of its content. */
     static byte[] plainField(int number, byte[] content) {
         return value(0x80 | number, content);
     }

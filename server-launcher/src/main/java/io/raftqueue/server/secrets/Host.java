@@ -4,18 +4,20 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.regex.Pattern;
 
-/** A DNS name or an IP address, as a certificate has it. */
+/** A DNS name or an IP address in a certificate. */
 public record Host(String name) {
     private static final Pattern DNS_NAME =
             Pattern.compile("(?=.{1,253}$)(\\*\\.)?[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?"
                     + "(\\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*");
     private static final Pattern IPV4 = Pattern.compile("[0-9.]+");
 
-    /** @throws IllegalArgumentException if it is neither, with the reason */
+    /**
+     * @throws IllegalArgumentException if the name is neither
+     */
     public Host {
         boolean address = name.indexOf(':') >= 0 || IPV4.matcher(name).matches();
         if (address ? !isValidAddress(name) : !DNS_NAME.matcher(name).matches()) {
-            throw new IllegalArgumentException("'" + name + "' is no host name and no IP address");
+            throw new IllegalArgumentException("'" + name + "' is not a valid host name or IP address");
         }
     }
 
@@ -27,7 +29,7 @@ public record Host(String name) {
         }
     }
 
-    /** No name server is asked, because the text is an address. */
+    /** Needs no DNS lookup, because the text is an address literal. */
     private static byte[] parse(String text) throws UnknownHostException {
         return InetAddress.getByName(text).getAddress();
     }
@@ -36,7 +38,7 @@ public record Host(String name) {
         return name.indexOf(':') >= 0 || IPV4.matcher(name).matches();
     }
 
-    /** 4 or 16 bytes. */
+    /** Returns the address as 4 or 16 bytes. */
     byte[] address() {
         try {
             return parse(name);

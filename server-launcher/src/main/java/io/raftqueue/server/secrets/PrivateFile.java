@@ -7,22 +7,22 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** Writes files with secrets: nobody else may read them, and a reader sees the old file or the new one, whole. */
+/** Writes files that hold secrets. Only the owner can read them, and they are replaced atomically. */
 public final class PrivateFile {
     private PrivateFile() {}
 
-    /** Replaces the file. A file that is there keeps its owner, because a node that runs as another user reads it. */
+    /** Replaces the file. An existing file keeps its owner, because the node that reads it may run as another user. */
     public static void write(Path file, String text) throws IOException {
         write(file, text, "rw-------");
     }
 
-    /** As {@link #write}, for what everybody may read. */
+    /** Like {@link #write}, but the file is world-readable. */
     public static void writePublic(Path file, String text) throws IOException {
         write(file, text, "rw-r--r--");
     }
 
     private static void write(Path named, String text, String permissions) throws IOException {
-        // A link stays one.
+        // Follow a symbolic link instead of replacing it.
         Path file = Files.exists(named) ? named.toRealPath() : named.toAbsolutePath();
         Path draft = Files.createTempFile(file.getParent(), "." + file.getFileName(), ".tmp");
         try {

@@ -10,15 +10,15 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Makes clients that trust the CAs of a PEM file, and nobody else. */
+/** Creates TLS contexts that trust only the CAs in a PEM file. */
 public final class Trust {
     private Trust() {}
 
     /**
-     * A context for clients without a certificate.
+     * Returns a context for clients without a certificate.
      *
-     * @param file may have other certificates and a key, too, such as the file of a node
-     * @throws IllegalStateException if it has no certificate
+     * @param file may also contain other certificates and a key, as a node's file does
+     * @throws IllegalStateException if the file has no certificate
      */
     public static SSLContext in(Path file) throws IOException, GeneralSecurityException {
         List<X509Certificate> all = Pem.select("CERTIFICATE", file).certificates();
@@ -31,9 +31,9 @@ public final class Trust {
         try {
             store.load(null, null);
         } catch (IOException e) {
-            throw new IllegalStateException(e); // nothing is read
+            throw new IllegalStateException(e); // cannot happen: no stream is read
         }
-        // One that is its own authority is trusted as such.
+        // Without a CA in the file, its certificates are trusted directly.
         for (X509Certificate each : authorities.isEmpty() ? all : authorities) {
             store.setCertificateEntry(Integer.toString(store.size()), each);
         }

@@ -1,4 +1,4 @@
-/** Files with secrets: certificates for the members of a cluster, signed by a CA of their own. */
+/** Files that hold secrets: the members' certificates, signed by the cluster's own CA. */
 @NullMarked
 package io.raftqueue.server.secrets;
 

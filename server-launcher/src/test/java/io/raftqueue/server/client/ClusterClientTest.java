@@ -115,7 +115,7 @@ class ClusterClientTest {
         String no = "{\"type\":\"urn:raftqueue:not-applied:no-token\",\"detail\":\"there is no token\"}";
 
         assertThatThrownBy(() -> client(server(asked, 401, no)).get("/queues").json())
-                .hasMessage("there is no token; give the token by --token-file=FILE or in RAFTQUEUE_TOKEN");
+                .hasMessage("there is no token; pass the token with --token-file=FILE or in RAFTQUEUE_TOKEN");
         assertThatThrownBy(() ->
                         client(server(asked, 404, "<html>")).get("/queues").json())
                 .hasMessageContaining("give --server the HTTP address of a RaftQueue node");

@@ -39,7 +39,7 @@ class SecureCommandsTest {
                     "RAFTQUEUE_TOKEN", shop);
             assertThat(Typed.queue(environment, "send", "orders", "hi").out()).contains("{\"id\":\"1\"}");
             assertThat(Typed.queue(environment, "send", "mails", "hi").err())
-                    .contains("client shop", "give the token by --token-file=FILE or in RAFTQUEUE_TOKEN");
+                    .contains("client shop", "pass the token with --token-file=FILE or in RAFTQUEUE_TOKEN");
 
             assertThat(Typed.queue(environment, "context", "save", "shop").code())
                     .isZero();
@@ -49,7 +49,7 @@ class SecureCommandsTest {
             assertThat(Typed.queue(nothing, "list", "--server=" + http.address())
                             .err())
                     .as("what was saved for one cluster is not shown to another")
-                    .contains("speaks https: add --ca=FILE");
+                    .contains("requires https: add --ca=FILE");
             Map<String, String> another = Map.of(
                     "XDG_CONFIG_HOME", folder.toString(),
                     "RAFTQUEUE_SERVER", "localhost:1",
