@@ -19,14 +19,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks to a cluster over HTTP. When a server does not answer, or cannot serve, the next one is asked; but what may have
- * been done is never repeated, unless the request says that this is safe. All methods may be called by any thread.
+ * An HTTP client for a cluster. Fails over to the next server when one does not respond or cannot serve. A request that
+ * may have been applied is retried only if it is marked idempotent. Thread-safe.
  */
 public final class ClusterClient {
-    /** More than the ten seconds for which a node waits for a leader. */
+    /** Longer than the ten seconds that a node waits for a leader. */
     private static final Duration ANSWER = Duration.ofSeconds(15);
 
-    /** For how long a body may stop on its way. */
+    /** The read timeout for a response body. */
     private static final int SILENCE_MILLIS = 30_000;
 
     private static final long FIRST_PAUSE_MILLIS = 50;
@@ -36,13 +36,13 @@ public final class ClusterClient {
     private final NodeClient node;
     private final Duration patience;
 
-    /** Shared with its {@link #patient} copies: else each of them would wait for a frozen server. */
+    /** Shared with the copies from {@link #retryingFor}; otherwise each of them would wait for the same hung server. */
     private final AtomicInteger current;
 
     /**
-     * @param servers in the order in which they are asked; not empty
-     * @param login for all of them
-     * @throws CommandFailure if its CA cannot be used
+     * @param servers in the order in which they are tried; not empty
+     * @param login the credentials for all servers
+     * @throws CommandFailure if the CA cannot be used
      */
     public ClusterClient(List<HostPort> servers, Login login) {
         this(List.copyOf(servers), new NodeClient(ANSWER, login), Duration.ZERO, new AtomicInteger());
@@ -56,72 +56,75 @@ public final class ClusterClient {
     }
 
     /**
-     * The same client, which does not give up when none of the servers can serve, but asks them again and again.
+     * Returns a copy of this client that keeps retrying while no server can serve.
      *
-     * @param patience for how long; without it, each server is asked once
+     * @param retryTimeout how long to retry; with zero, each server is tried once
      */
     public ClusterClient patient(Duration patience) {
         return new ClusterClient(servers, node, patience, current);
     }
 
-    /** The server that answered last, or the first one. */
+    /** Returns the server that responded last, or the first one. */
     public HostPort server() {
         return servers.get(Math.floorMod(current.get(), servers.size()));
     }
 
-    /** In the order in which they were given. */
+    /** Returns the servers in their configured order. */
     public List<HostPort> servers() {
         return servers;
     }
 
-    /** The one behind it is asked first from now on. */
+    /** Makes the server after the given one the first to be tried. */
     public void passOver(HostPort server) {
         current.set(servers.indexOf(server) + 1);
     }
 
-    /** For requests to one certain node. */
+    /** Returns the client for requests to a specific node. */
     public NodeClient node() {
         return node;
     }
 
-    /** A part of a path or of a query. */
+    /** URL-encodes a path segment or query value. */
     public static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
-    /** The path of a queue. */
+    /** Returns the path of a queue. */
     public static String queue(String name) {
-        return "/queues/" + part("the name of the queue", name);
+        return "/queues/" + part("the queue name", name);
     }
 
-    /** Without it the path would be another one, whose 404 a script takes for "there is no message". */
+    /**
+     * Encodes a path segment. Rejects an empty one, which would select another route whose 404 a script would take for
+     * "no message".
+     */
     public static String part(String what, String text) {
         if (text.isEmpty()) {
-            throw CommandFailure.usage(what + " is empty: write it, or set the variable that it comes from");
+            throw CommandFailure.usage(what + " is empty: specify it, or set the variable that it comes from");
         }
         return encoded(text);
     }
 
     /**
-     * A request that changes nothing.
+     * Returns a read-only request.
      *
-     * @param path with its query; see {@link #encoded}
+     * @param path including the query; see {@link #encoded}
      */
     public Request get(String path) {
         return new Request("GET", path).repeatable();
     }
 
-    /** Not repeated when it may have been done, unless you say so. */
+    /** Returns a request that is not retried after an unknown outcome, unless it is marked idempotent. */
     public Request post(String path) {
         return new Request("POST", path);
     }
 
-    /** Not repeated when it may have been done, unless you say so. */
+    /** Returns a request that is not retried after an unknown outcome, unless it is marked idempotent. */
     public Request delete(String path) {
         return new Request("DELETE", path);
     }
 
-    /** May be repeated: it says how things shall be, and not what shall change. */
+    /** Returns an idempotent request: a PUT describes the desired state, not a change. */
     public Request put(String path) {
         return new Request("PUT", path).repeatable();
     }
@@ -130,7 +133,10 @@ public final class ClusterClient {
         T read(HttpAnswer answer) throws IOException;
     }
 
-    /** A request that is not sent yet. For one thread. Sent again after a failure, it keeps its number, unless that has its answer. */
+    /**
+     * A request to be sent. Not thread-safe. When resent after a failure, it keeps its sequence number, unless the
+     * cluster has recorded a response for that number.
+     */
     public final class Request {
         private final String method;
         private final String path;
@@ -163,65 +169,74 @@ public final class ClusterClient {
             return this;
         }
 
-        /** Whether a try may have been done without an answer that says so. */
+        /** Whether an attempt may have been applied without a response that confirms it. */
         public boolean isInDoubt() {
             return inDoubt;
         }
 
-        /** To do it twice does the same as to do it once, as with a key. */
+        /** Marks the request as safe to retry, such as a send with an idempotency key. */
         public Request repeatable() {
             repeatable = true;
             return this;
         }
 
-        /** Makes it repeatable by a number: each try gets the answer of the first one that was applied. */
+        /**
+         * Makes the request idempotent with a sequence number: every attempt gets the response of the first one that
+         * was applied.
+         */
         public Request in(RequestNumbers session) {
             this.session = session;
             return repeatable();
         }
 
-        /** If not, a numbered request ends at once with an answer that {@link #hasNoRoom}. */
+        /**
+         * Sets whether to retry while the queue is full. If not, a numbered request returns at once; see
+         * {@link #isRejectedAsFull}.
+         */
         public Request waitsForRoom(boolean waits) {
             waitsForRoom = waits;
             return this;
         }
 
-        /** Whether it does not wait for room, there was none, and so no try has stored anything. */
+        /**
+         * Whether the queue was full and the request does not wait for capacity. In that case no attempt stored
+         * anything.
+         */
         public boolean hasNoRoom(NodeClient.Answer answer) {
             return !waitsForRoom && answer.isFull();
         }
 
-        /** Whether this is what it sends. */
+        /** Whether the request has this body. */
         public boolean hasBody(byte[] bytes) {
             return Arrays.equals(body, bytes);
         }
 
-        /** How much longer than usual the answer may take, such as the {@code ?wait=} in the path. */
+        /** Extends the response timeout, for example by the {@code ?wait=} in the path. */
         public Request waiting(Duration longer) {
             time = ANSWER.plus(longer);
             return this;
         }
 
-        /** For what is of no use later: the next server is asked after this time, if that is less than usual. */
+        /** Shortens the timeout after which the next server is tried, for a request that is useless when late. */
         public Request within(Duration most) {
             time = most.compareTo(ANSWER) < 0 ? most : ANSWER;
             return this;
         }
 
         /**
-         * Sends it, and reads the whole answer, which may be a refusal.
+         * Sends the request and reads the whole response, which may be an error.
          *
-         * @throws CommandFailure if no server gave an answer
+         * @throws CommandFailure if no server responded
          */
         public NodeClient.Answer answer() throws InterruptedException {
             return send(NodeClient.Answer::of, refusal -> refusal);
         }
 
         /**
-         * Sends it, and returns what came with success.
+         * Sends the request and returns the JSON of a successful response.
          *
-         * @return missing if the answer has no body
-         * @throws CommandFailure if it was refused, or no server gave an answer
+         * @return a missing node if the response has no body
+         * @throws CommandFailure if the request was rejected, or no server responded
          */
         public JsonNode json() throws InterruptedException {
             NodeClient.Answer answer = answer();
@@ -232,10 +247,10 @@ public final class ClusterClient {
         }
 
         /**
-         * Sends it, and returns the body as it comes, for what is larger than the memory. To be closed. A read fails when
-         * nothing came for half a minute, or the body ends before its end.
+         * Sends the request and streams the body, which may be larger than memory. The caller must close the stream. A
+         * read fails after 30 seconds without data, or if the body is truncated.
          *
-         * @throws CommandFailure if it was refused, or no server gave an answer
+         * @throws CommandFailure if the request was rejected, or no server responded
          */
         public InputStream stream() throws InterruptedException {
             return send(body -> body, refusal -> {
@@ -243,12 +258,12 @@ public final class ClusterClient {
             });
         }
 
-        /** A refusal as a failure of the command: one line, with what to do. */
+        /** Converts an error response into a one-line failure with a remedy. */
         public CommandFailure refused(NodeClient.Answer answer) {
             return RefusalText.of(server(), this.toString(), repeatable, answer).inDoubt(inDoubt);
         }
 
-        /** An answer that ends while it is read is as none. */
+        /** Sends with failover. A truncated response counts as no response. */
         private <T> T send(Reading<T> success, Function<NodeClient.Answer, T> refused) throws InterruptedException {
             long end = System.nanoTime() + patience.toNanos();
             long pause = FIRST_PAUSE_MILLIS;
@@ -273,25 +288,27 @@ public final class ClusterClient {
                     boolean unknown = refusal.leavesOutcomeOpen();
                     inDoubt |= unknown;
                     if (session != null && refusal.isFull()) {
-                        inDoubt = false; // it is the answer to all tries with this number, also to later ones
+                        inDoubt = false; // this response applies to all attempts with this number, including later ones
                         session.served();
                         number = List.of();
                     }
-                    // A node that is short of disk does not look whether the number has its answer. Another may.
+                    // A node that is low on disk space does not check whether the number already has a response.
+                    // Another node may.
                     boolean forNow = refusal.isForNow() || (session != null && refusal.status() == 507);
                     if (last || refusal.isSessionOver() || hasNoRoom(refusal) || !(unknown ? repeatable : forNow)) {
                         return refused.apply(refusal);
                     }
                 } catch (IOException e) {
                     inDoubt |= !(e instanceof NotSentException);
-                    String reason = began ? "it ended early: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
+                    String reason = began ? "truncated response: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
                     if (!repeatable && inDoubt) {
-                        throw CommandFailure.runtime("no answer from " + server + " to " + this + " (" + reason
-                                + "): it may have been done, so look before you repeat it");
+                        throw CommandFailure.runtime("no response from " + server + " to " + this + " (" + reason
+                                + "): it may have been applied, so check before you retry");
                     }
                     if (last) {
-                        throw CommandFailure.temporary("no answer from " + server + " (" + reason
-                                        + "): start a node there, or give --server the HTTP address of one that runs")
+                        throw CommandFailure.temporary("no response from " + server + " (" + reason
+                                        + "): start a node there, or set --server to the HTTP address of a "
+                                        + "running node")
                                 .inDoubt(inDoubt);
                     }
                 }

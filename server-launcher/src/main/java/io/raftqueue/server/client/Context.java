@@ -6,12 +6,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to reach a cluster.
+ * The connection settings for a cluster.
  *
- * @param server addresses with commas; null if it is not said
- * @param ca file; null if it is not said
- * @param tokenFile file; null if it is not said
- * @param token the token itself; null if it is not said, or in a file
+ * @param server comma-separated addresses; null if unset
+ * @param ca the CA file; null if unset
+ * @param tokenFile the token file; null if unset
+ * @param token the token itself; null if unset or in a file
  */
 record Context(
         @Nullable String server,
@@ -41,7 +41,7 @@ record Context(
         }
     }
 
-    /** This one, and what it does not say from the other. */
+    /** Returns this context with its unset values taken from the other. */
     Context or(Context other) {
         boolean withToken = tokenFile != null || token != null;
         return new Context(

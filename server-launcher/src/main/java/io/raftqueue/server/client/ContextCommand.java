@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** Keeps the options for a cluster under a name. */
+/** Manages named connection settings. */
 @Command(
         name = "context",
         customSynopsis = {
@@ -21,12 +21,12 @@ import picocli.CommandLine.Parameters;
             "       queue context select NAME",
             "       queue context remove NAME"
         },
-        description =
-                "Keep the options for a cluster under a name. Without a word more, list the contexts; the selected"
-                        + " one has a *. It holds for commands that name no server.",
+        description = "Manage named connection settings. Without a subcommand, list the contexts and mark the "
+                + "selected one with *. Commands that specify no server use the selected context.",
         footer = {
             "",
-            "They are files in ~/.config/raftqueue that only you can read. A token from RAFTQUEUE_TOKEN is kept there, too."
+            "Contexts are stored in ~/.config/raftqueue, readable only by you. A token in RAFTQUEUE_TOKEN"
+                    + " is saved too."
         })
 public final class ContextCommand implements Callable<Integer> {
     @Mixin
@@ -53,7 +53,8 @@ public final class ContextCommand implements Callable<Integer> {
                     context.token() != null ? "saved" : Output.orDash(context.tokenFile())));
         }
         if (rows.isEmpty()) {
-            throw CommandFailure.nothing("there is no context: \"queue context save NAME --server=...\" makes one");
+            throw CommandFailure.nothing(
+                    "there is no context: create one with \"queue context save NAME --server=...\"");
         }
         out.table(List.of("  NAME", "SERVER", "CA", "TOKEN"), rows);
         return 0;
@@ -61,10 +62,10 @@ public final class ContextCommand implements Callable<Integer> {
 
     @Command(
             customSynopsis = "queue context save NAME --server=HOST:PORT,... [--ca=FILE] [--token-file=FILE]",
-            description = "Keep these options under a name. The first context is selected, too.")
-    int save(@Parameters(paramLabel = "NAME", description = "Any name.") String name, @Mixin ServerOptions given) {
+            description = "Save these options as a context. The first context is selected automatically.")
+    int save(@Parameters(paramLabel = "NAME", description = "Context name.") String name, @Mixin ServerOptions given) {
         Context context = given.given(null);
-        given.connect(); // so that a bad address or file is refused now
+        given.connect(); // rejects a bad address or file now
         var contexts = new Contexts(given.environment());
         boolean first = contexts.names().isEmpty();
         contexts.save(
@@ -75,19 +76,19 @@ public final class ContextCommand implements Callable<Integer> {
         return 0;
     }
 
-    @Command(customSynopsis = "queue context select NAME", description = "Use this one when nothing else is said.")
+    @Command(customSynopsis = "queue context select NAME", description = "Make this context the default.")
     int select(@Parameters(paramLabel = "NAME", description = "A context.") String name) {
         new Contexts(options.environment()).select(name);
         return 0;
     }
 
-    @Command(customSynopsis = "queue context remove NAME", description = "Delete it.")
+    @Command(customSynopsis = "queue context remove NAME", description = "Delete a context.")
     int remove(@Parameters(paramLabel = "NAME", description = "A context.") String name) {
         new Contexts(options.environment()).remove(name);
         return 0;
     }
 
-    /** So that it is found from any folder. */
+    /** Returns the absolute path, so that the file is found from any working directory. */
     private static @Nullable String whole(@Nullable String file) {
         return file == null
                 ? null

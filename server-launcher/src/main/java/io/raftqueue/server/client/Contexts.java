@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The saved contexts of this user: a file for each in {@code ~/.config/raftqueue/context}, which only the user can read, and
- * the name of the selected one in {@code context.txt} beside it.
+ * The user's saved contexts: one owner-only file each in {@code ~/.config/raftqueue/context}, and the name of the
+ * selected one in {@code context.txt} next to that directory.
  */
 final class Contexts {
     private static final String END = ".json";
@@ -30,8 +30,8 @@ final class Contexts {
 
     private Path file(String name) {
         if (!Name.isValid(name)) {
-            throw CommandFailure.usage("'" + name + "' cannot be the name of a context: use letters, digits, dot, dash"
-                    + " and underscore");
+            throw CommandFailure.usage(
+                    "'" + name + "' is not a valid context name: use letters, digits, dot, dash and underscore");
         }
         return folder.resolve("context").resolve(name + END);
     }
@@ -40,7 +40,7 @@ final class Contexts {
         return folder.resolve("context.txt");
     }
 
-    /** In the order of the alphabet. */
+    /** Returns the names in alphabetical order. */
     List<String> names() {
         Path all = folder.resolve("context");
         if (!Files.isDirectory(all)) {
@@ -65,17 +65,17 @@ final class Contexts {
             String known = String.join(", ", names());
             throw CommandFailure.runtime("there is no context " + name + ": "
                     + (known.isEmpty()
-                            ? "\"queue context save " + name + " --server=...\" makes it"
-                            : "there is " + known));
+                            ? "\"queue context save " + name + " --server=...\" creates it"
+                            : "choose from " + known));
         } catch (JsonProcessingException e) {
             throw CommandFailure.runtime(
-                    file + " is no context: \"queue context save " + name + " --server=...\" makes it anew");
+                    file + " is not a valid context: \"queue context save " + name + " --server=...\" recreates it");
         } catch (IOException e) {
             throw unreadable(file, e);
         }
     }
 
-    /** The name of the context that holds when nothing is said; null for none. */
+    /** Returns the name of the default context, or null if none is selected. */
     @Nullable
     String selected() {
         try {
@@ -92,7 +92,9 @@ final class Contexts {
         write(file(name), context.json().toPrettyString() + "\n");
     }
 
-    /** @param name empty for none */
+    /**
+     * @param name empty to select none
+     */
     void select(String name) {
         if (!name.isEmpty()) {
             read(name);
@@ -105,7 +107,7 @@ final class Contexts {
         try {
             Files.delete(file(name));
         } catch (IOException e) {
-            throw CommandFailure.runtime(file(name) + " cannot be deleted (" + e + "): delete it yourself");
+            throw CommandFailure.runtime(file(name) + " cannot be deleted (" + e + "): delete it manually");
         }
         if (name.equals(selected())) {
             select("");
@@ -118,11 +120,11 @@ final class Contexts {
             PrivateFile.write(file, text);
         } catch (IOException e) {
             throw CommandFailure.runtime(
-                    file + " cannot be written (" + e + "): set XDG_CONFIG_HOME to a folder that is yours");
+                    file + " cannot be written (" + e + "): set XDG_CONFIG_HOME to a writable directory");
         }
     }
 
     private static CommandFailure unreadable(Path file, IOException e) {
-        return CommandFailure.runtime(file + " cannot be read (" + e + "): make it yours, or delete it");
+        return CommandFailure.runtime(file + " cannot be read (" + e + "): fix its permissions, or delete it");
     }
 }

@@ -14,42 +14,43 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * How this program speaks to a node over HTTP.
+ * The TLS settings and credentials for HTTP requests to a node.
  *
- * @param ca whose certificates it accepts; null for those that Java accepts
- * @param token what it shows; null for nothing
- * @param https false to speak without TLS
+ * @param ca the CA to trust; null for the JVM's trust store
+ * @param token the bearer token; null for none
+ * @param https false for plain HTTP
  */
 public record Login(@Nullable Path ca, @Nullable String token, boolean https) {
     public static final Login NONE = new Login(null, null);
 
-    /** Speaks https if there is a CA. */
+    /** Uses https if a CA is given. */
     public Login(@Nullable Path ca, @Nullable String token) {
         this(ca, token, ca != null);
     }
 
-    /** A variable and no flag, because everybody on a machine sees the flags of its processes. */
+    /** An environment variable rather than a flag, because every user of a machine can see a process's arguments. */
     public static final String TOKEN = "RAFTQUEUE_TOKEN";
 
-    /** The flags for it, of all commands that speak to a node. */
+    /** The flags for these settings, shared by all commands that connect to a node. */
     public static final class Flags {
         @Option(
                 names = {"-ca", "--ca"},
                 paramLabel = "FILE",
-                description = "Speak https, and trust this CA: the ca.pem that \"queue certs\" wrote."
-                        + " Default: that of -tls.")
+                description = "Use https and trust this CA, such as the ca.pem written by \"queue certs\". Default: the"
+                        + " CA of -tls.")
         public @Nullable String ca;
 
         @Option(
                 names = {"-token-file", "--token-file"},
                 paramLabel = "FILE",
-                description = "File with the token to show to another node. " + TOKEN + " may have the token itself.")
+                description = "File with the token for authenticating to another node. Alternatively, set " + TOKEN
+                        + " to the token.")
         public @Nullable String tokenFile;
 
         /**
-         * What the flags and the environment say.
+         * Reads the settings from the flags and the environment.
          *
-         * @param ownCertificates of the node that is started; null for none
+         * @param ownCertificates the certificates of the node being started; null for none
          * @throws CommandFailure if the token cannot be read
          */
         public Login read(Map<String, String> environment, @Nullable Path ownCertificates) {
@@ -66,23 +67,23 @@ public record Login(@Nullable Path ca, @Nullable String token, boolean https) {
                         file == null ? environment.getOrDefault(TOKEN, "") : AsciiFile.text(Files.readAllBytes(file)));
             } catch (IOException e) {
                 throw CommandFailure.runtime(given.source() + "=" + given.value() + " cannot be read (" + e
-                        + "): give a file with a token, as \"queue token NAME ROLES > FILE\" writes it");
+                        + "): specify a file with a token, as written by \"queue token NAME ROLES > FILE\"");
             }
             if (!token.matches("[!-~]*")) {
-                throw CommandFailure.runtime(
-                        (file == null ? TOKEN : given.source() + "=" + given.value())
-                                + " has more than a token: it is one line without blanks, as \"queue token NAME ROLES\" prints it");
+                throw CommandFailure.runtime((file == null ? TOKEN : given.source() + "=" + given.value())
+                        + " contains more than a token: expected one line without spaces, as "
+                        + "printed by \"queue token NAME ROLES\"");
             }
             return token.isEmpty() ? null : token;
         }
 
-        /** Files of variables may have quotes around a value. */
+        /** Strips the quotes that environment files may put around a value. */
         private static String bare(String text) {
             return text.strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
         }
     }
 
-    /** The context for https; null to speak without TLS. */
+    /** Returns the TLS context, or null for plain HTTP. */
     @Nullable
     SSLContext context() {
         if (!https) {
@@ -92,11 +93,11 @@ public record Login(@Nullable Path ca, @Nullable String token, boolean https) {
             if (ca == null) {
                 return SSLContext.getDefault();
             }
-            Path ofFolder = ca.resolve("ca.pem"); // as "queue certs" calls it; others say ca.crt
+            Path ofFolder = ca.resolve("ca.pem"); // the name that "queue certs" uses; other tools use ca.crt
             return Trust.in(!Files.isDirectory(ca) ? ca : Files.exists(ofFolder) ? ofFolder : ca.resolve("ca.crt"));
         } catch (IOException | GeneralSecurityException | IllegalStateException e) {
             throw CommandFailure.runtime("the CA in " + ca + " cannot be used: " + CommandFailure.oneLine(e)
-                    + ": give -ca the ca.pem that \"queue certs\" wrote");
+                    + ": set -ca to the ca.pem written by \"queue certs\"");
         }
     }
 }

@@ -36,7 +36,7 @@ public final class NodeClient {
     private final @Nullable String token;
     private final @Nullable SSLContext tls;
 
-    /** Speaks without TLS, and shows no token. */
+    /** Creates a client without TLS or a token. */
     public NodeClient(Duration timeout) {
         this(timeout, Login.NONE);
     }
@@ -54,7 +54,7 @@ public final class NodeClient {
         this.tls = tls;
     }
 
-    /** Not with the threads of the library: they would start the logging, which a command does without. */
+    /** Avoids the library's thread factories, which would initialize logging that a command does not need. */
     private static ScheduledExecutorService timer() {
         var timer = new ScheduledThreadPoolExecutor(1, task -> {
             var thread = new Thread(task, "request-deadlines");
@@ -63,26 +63,26 @@ public final class NodeClient {
         });
         timer.setRemoveOnCancelPolicy(true);
         timer.setKeepAliveTime(10, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true); // a node needs it only while it joins
+        timer.allowCoreThreadTimeOut(true); // a node needs the thread only while it joins
         return timer;
     }
 
-    /** The same client, which waits so long for an answer. */
+    /** Returns a copy of this client with the given response timeout. */
     public NodeClient within(Duration time) {
         return new NodeClient(pools, time, token, tls);
     }
 
-    /** A response of a RaftQueue node, or of any other server at that address. */
+    /** A response from a RaftQueue node, or from any other server at that address. */
     public record Answer(int status, String body, Optional<String> messageId) {
-        /** Reads all of it, and closes it. */
+        /** Reads the whole response and closes it. */
         public static Answer of(HttpAnswer answer) throws IOException {
             try (answer) {
                 String body = new String(answer.readAllBytes(), StandardCharsets.UTF_8);
-                // A proxy may have ended in good order what broke off behind it, also with the length of what came.
+                // A proxy may forward a truncated upstream response as complete, even with a matching Content-Length.
                 if ((answer.status() == 200 || answer.status() == 201)
                         && MediaTypes.isJson(String.valueOf(answer.header("Content-Type")))
                         && isCut(body)) {
-                    throw new EOFException("its JSON is not whole");
+                    throw new EOFException("its JSON is incomplete");
                 }
                 return new Answer(answer.status(), body, Optional.ofNullable(answer.header("Message-Id")));
             }
@@ -92,11 +92,11 @@ public final class NodeClient {
             try {
                 return JSON.readTree(json).isMissingNode();
             } catch (JsonProcessingException e) {
-                return e instanceof JsonParseException; // else it is over a limit of the parser
+                return e instanceof JsonParseException; // otherwise it exceeds a parser limit
             }
         }
 
-        /** The body as JSON, or a missing node if it is not JSON. */
+        /** Returns the body as JSON, or a missing node if it is not JSON. */
         public JsonNode json() {
             try {
                 JsonNode parsed = JSON.readTree(body);
@@ -106,7 +106,9 @@ public final class NodeClient {
             }
         }
 
-        /** Whether a node did it. Another server may answer everything with 200 and a page. */
+        /**
+         * Whether a node applied the request. Some other server may respond to everything with 200 and an HTML page.
+         */
         public boolean isSuccess() {
             return status < 300 && (body.isEmpty() || body.startsWith("{"));
         }
@@ -115,34 +117,36 @@ public final class NodeClient {
             return ErrorAnswers.leavesOutcomeOpen(status, json().path("type").asText(""));
         }
 
-        /** Whether another server may do what was refused, or the same one later. */
+        /** Whether the request may succeed on another server, or on the same one later. */
         boolean isForNow() {
             return status == 408 || status == 429 || status == 503;
         }
 
-        /** Whether there is no room for what was sent. */
+        /** Whether the queue has no capacity for the request. */
         boolean isFull() {
             return "queue-full".equals(problem());
         }
 
-        /** Whether the cluster has forgotten what became of a numbered request: no other try would tell. */
+        /** Whether the cluster no longer knows the outcome of a numbered request, so that retrying is pointless. */
         boolean isSessionOver() {
             return "session-over".equals(problem());
         }
 
-        /** Whether the node hears only https at this port. */
+        /** Whether the node accepts only https on this port. */
         public boolean wantsHttps() {
             return json().path("type").asText("").endsWith(":use-https");
         }
 
-        /** The name of the error, such as {@code queue-full}; null if the answer is none of a RaftQueue node. */
+        /**
+         * Returns the problem type, such as {@code queue-full}, or null if this is not an error from a RaftQueue node.
+         */
         @Nullable
         public String problem() {
             String type = json().path("type").asText("");
             return type.startsWith("urn:raftqueue:") ? type.substring(type.lastIndexOf(':') + 1) : null;
         }
 
-        /** The detail of an error, or its status if there is none. */
+        /** Returns the detail of an error, or its status if there is none. */
         public String detail() {
             String detail = json().path("detail").asText("");
             return detail.isEmpty() ? "HTTP " + status : detail;
@@ -153,7 +157,7 @@ public final class NodeClient {
         return whole(node, "GET", path, "");
     }
 
-    /** A header of the answer to a GET. */
+    /** Sends a GET and returns one response header. */
     public Optional<String> header(HostPort node, String path, String name) throws IOException, InterruptedException {
         try (HttpAnswer answer = send(node, "GET", path, List.of(), new byte[0], timeout)) {
             return Optional.ofNullable(answer.header(name));
@@ -173,7 +177,7 @@ public final class NodeClient {
         return Answer.of(send(node, method, path, List.of(), body.getBytes(StandardCharsets.UTF_8), timeout));
     }
 
-    /** Any request, with the token. Its answer has this time too, and is to be closed. */
+    /** Sends any request, with the token. The timeout also covers reading the response, which the caller must close. */
     public HttpAnswer send(HostPort node, String method, String path, List<String> own, byte[] body, Duration time)
             throws IOException, InterruptedException {
         var headers = new ArrayList<>(own);
@@ -188,13 +192,13 @@ public final class NodeClient {
                             time.toMillis());
         } catch (IOException e) {
             if (Thread.interrupted()) {
-                throw new InterruptedException("interrupted while it waited for " + node);
+                throw new InterruptedException("interrupted while waiting for " + node);
             }
             throw e;
         }
     }
 
     public static String reason(IOException failure) {
-        return NoAnswer.reason(failure, "give the ca.pem of its cluster by --ca", "leave --ca out");
+        return NoAnswer.reason(failure, "set --ca to the ca.pem of its cluster", "remove --ca");
     }
 }

@@ -17,8 +17,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * Uses the classes of short commands once, against a server in this process. The script {@code queue} runs it to let the JVM
- * store them: then they need a fraction of the time.
+ * A training run for class data sharing: runs the short commands once against an in-process server. The {@code queue}
+ * script archives the loaded classes, which cuts startup to a fraction.
  */
 @Command(name = "rehearse", hidden = true)
 public final class Rehearsal implements Callable<Integer> {

@@ -4,9 +4,12 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** Numbers requests that follow each other, so that the cluster applies each once, whoever repeats it. For one thread. */
+/**
+ * Assigns sequence numbers to consecutive requests, so that the cluster applies each one once, even if a client or
+ * proxy retries it. Not thread-safe.
+ */
 public final class RequestNumbers {
-    /** The cluster forgets the sessions that rested longest, and could not say then what became of the next request. */
+    /** The cluster evicts the longest-idle sessions, and could then not report the outcome of the next request. */
     private static final long LONGEST_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private String name = "";
@@ -14,7 +17,10 @@ public final class RequestNumbers {
     private boolean served;
     private long servedAt;
 
-    /** The headers of the next request. Unless the last one was served, the cluster may not know the session: a new one begins. */
+    /**
+     * Returns the headers for the next request. Starts a new session unless the last request was served, because the
+     * cluster may not know the old one.
+     */
     List<String> next() {
         if (!served || System.nanoTime() - servedAt > LONGEST_REST_NANOS) {
             name = UUID.randomUUID().toString();

@@ -14,13 +14,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options of every command that speaks to a running cluster, as a picocli mixin: where it is, who asks, and how the
- * answer is printed.
+ * A picocli mixin with the options of every command that connects to a cluster: addresses, credentials and output
+ * format.
  */
 public final class ServerOptions {
     static final String DEFAULT_SERVER = "localhost:3000";
 
-    /** For {@code --server}; the variables for the others are those of a node. */
+    /** The variable for {@code --server}. The other options use the same variables as a node. */
     public static final String SERVER = "RAFTQUEUE_SERVER";
 
     public static final String CONTEXT = "RAFTQUEUE_CONTEXT";
@@ -28,26 +28,25 @@ public final class ServerOptions {
     @Option(
             names = "--server",
             paramLabel = "HOST:PORT,...",
-            description = "HTTP addresses of nodes. When one does not answer, the next is asked. Default: "
-                    + DEFAULT_SERVER + ".")
+            description = "HTTP addresses of the nodes, tried in order with failover. Default: " + DEFAULT_SERVER + ".")
     private @Nullable String server;
 
     @Option(
             names = {"--ca", "-ca"},
             paramLabel = "FILE",
-            description = "Speak https, and trust this CA: the ca.pem that \"queue certs\" wrote.")
+            description = "Use https and trust this CA, such as the ca.pem written by \"queue certs\".")
     private @Nullable String ca;
 
     @Option(
             names = {"--token-file", "-token-file"},
             paramLabel = "FILE",
-            description = "File with the token to show. " + Login.TOKEN + " may have the token itself.")
+            description = "File with the access token. Alternatively, set " + Login.TOKEN + " to the token.")
     private @Nullable String tokenFile;
 
     @Option(
             names = "--context",
             paramLabel = "NAME",
-            description = "Take what is not given here from this saved context: see \"queue context -h\".")
+            description = "Saved context that supplies the options not given here. See \"queue context -h\".")
     private @Nullable String context;
 
     @Option(
@@ -55,13 +54,14 @@ public final class ServerOptions {
             arity = "0..1",
             fallbackValue = "true",
             paramLabel = "BOOL",
-            description = "Print a line of JSON for each thing, also on a terminal; =false for tables, also in a pipe.")
+            description = "Print JSON lines, or tables with --json=false. Default: tables on a terminal, JSON "
+                    + "otherwise.")
     private @Nullable Boolean json;
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
-    /** What the whole program knows. {@code Main}'s first command has it, and so tests can give another one. */
+    /** Supplies the environment. Implemented by the root command, so that tests can substitute their own. */
     public interface Program {
         Map<String, String> environment();
     }
@@ -71,13 +71,13 @@ public final class ServerOptions {
         return program instanceof Program known ? known.environment() : System.getenv();
     }
 
-    /** Where the results of the command go. */
+    /** Returns the output for the command's results. */
     public Output output() {
         return Output.of(Objects.requireNonNull(command).commandLine(), json);
     }
 
     /**
-     * A client for the cluster that was named. Nothing is sent yet.
+     * Returns a client for the configured cluster. Sends nothing yet.
      *
      * @throws CommandFailure if an address is malformed, or a file cannot be read
      */
@@ -86,9 +86,9 @@ public final class ServerOptions {
     }
 
     /**
-     * As {@link #connect()}, to one server.
+     * Like {@link #connect()}, with an explicit server.
      *
-     * @param address from the command line, outside of these options; null for none
+     * @param address a positional argument that overrides these options; null for none
      */
     public ClusterClient connect(@Nullable String address) {
         Context all = given(address);
@@ -111,8 +111,8 @@ public final class ServerOptions {
     }
 
     /**
-     * What flags and variables say, and else a saved context. One that is typed goes before the variables, which may be of
-     * another cluster.
+     * Resolves the settings from flags, then variables, then a saved context. A context named with {@code --context}
+     * takes precedence over the variables, which may belong to another cluster.
      */
     Context given(@Nullable String address) {
         Map<String, String> environment = environment();
@@ -129,7 +129,7 @@ public final class ServerOptions {
         }
         Context here = typed.or(variables);
         String name = first(environment.get(CONTEXT));
-        if (name == null && here.server() == null) { // a token that was saved for one cluster is not shown to another
+        if (name == null && here.server() == null) { // never send a token that was saved for one cluster to another
             name = saved.selected();
         }
         return name == null ? here : here.or(saved.read(name));

@@ -23,15 +23,15 @@ import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The beans of this JVM as one client sees them: those of RaftQueue that its roles allow, and the figures of Java. What is
- * not listed here is refused, so that no method of a later Java opens a way around it. Above all, a client can create no
- * bean, and reaches none that loads classes, reads files or runs commands.
+ * One client's view of this JVM's MBeans: the RaftQueue MBeans that its roles allow, and the platform's stats. Anything
+ * not listed here is denied, so that methods added in later Java versions cannot bypass it. In particular, a client
+ * cannot create MBeans, or reach any that load classes, read files or run commands.
  */
 final class GuardedBeans implements InvocationHandler {
     private static final String OURS = "io.raftqueue";
     private static final String JAVA = "java.lang";
 
-    /** What JConsole asks to show threads. These change nothing. */
+    /** The read-only operations that JConsole calls to show threads. */
     private static final Set<String> ABOUT_THREADS = Set.of(
             "getThreadInfo",
             "dumpAllThreads",
@@ -53,8 +53,8 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     /**
-     * @param access what the access file says now. It is asked at each call, so that a token that is taken away ends
-     * @param from the address of the client, for the log of changes
+     * @param access the current access list. It is checked on every call, so that revoking a token takes effect
+     * @param from the client's address, for the audit log
      */
     static MBeanServer of(MBeanServer beans, Supplier<AccessList> access, Client client, String from) {
         return (MBeanServer) Proxy.newProxyInstance(
@@ -68,10 +68,10 @@ final class GuardedBeans implements InvocationHandler {
         Object[] given = arguments == null ? new Object[0] : arguments;
         Client client = access.get().same(admitted);
         if (client == null) {
-            throw new SecurityException("the token of " + admitted.name() + " was taken away");
+            throw new SecurityException("the token of " + admitted.name() + " was revoked");
         }
         switch (method.getName()) {
-            case "getDefaultDomain", "getClassLoaderRepository" -> {} // Java itself needs the second one for arguments
+            case "getDefaultDomain", "getClassLoaderRepository" -> {} // the JDK needs the second one to load arguments
             case "getMBeanCount" -> {
                 return names(client, null).size();
             }
@@ -101,14 +101,15 @@ final class GuardedBeans implements InvocationHandler {
                     "addNotificationListener",
                     "removeNotificationListener" -> {
                 if (!sees(client, (ObjectName) given[0])) {
-                    throw new InstanceNotFoundException(given[0] + " is not there, or not for " + client.name());
+                    throw new InstanceNotFoundException(
+                            given[0] + " does not exist or is not visible to " + client.name());
                 }
                 if (given.length > 1 && given[1] instanceof ObjectName) {
-                    throw refusal(client, "another bean cannot listen");
+                    throw refusal(client, "an MBean cannot be a listener");
                 }
             }
             case "invoke" -> checkOperation(client, (ObjectName) given[0], String.valueOf(given[1]));
-            default -> throw refusal(client, method.getName() + " is possible only on the machine of the node");
+            default -> throw refusal(client, method.getName() + " is not allowed over remote JMX");
         }
         try {
             return method.invoke(beans, given);
@@ -129,10 +130,10 @@ final class GuardedBeans implements InvocationHandler {
                 .collect(Collectors.toSet());
     }
 
-    /** It would look into beans that the client must not see. */
+    /** Rejects a query filter, which could inspect MBeans that the client must not see. */
     private static void refuseFilter(Object[] given) {
         if (given[1] != null) {
-            throw new SecurityException("queries by attributes are not possible from another machine: ask for names");
+            throw new SecurityException("attribute queries are not allowed over remote JMX: query by name");
         }
     }
 
@@ -157,12 +158,12 @@ final class GuardedBeans implements InvocationHandler {
             if (!sees(client, bean)
                     || !"Threading".equals(bean.getKeyProperty("type"))
                     || !ABOUT_THREADS.contains(operation)) {
-                throw refusal(client, operation + " of " + bean + " is possible only on the machine of the node");
+                throw refusal(client, operation + " of " + bean + " is not allowed over remote JMX");
             }
             return;
         }
         if (!sees(client, bean)) {
-            throw new InstanceNotFoundException(bean + " is not there, or not for " + client.name());
+            throw new InstanceNotFoundException(bean + " does not exist or is not visible to " + client.name());
         }
         MBeanOperationInfo[] named = Stream.of(beans.getMBeanInfo(bean).getOperations())
                 .filter(each -> each.getName().equals(operation))
@@ -178,6 +179,6 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     private static SecurityException refusal(Client client, String why) {
-        return new SecurityException("refused to " + client.name() + ": " + why);
+        return new SecurityException("access denied for " + client.name() + ": " + why);
     }
 }

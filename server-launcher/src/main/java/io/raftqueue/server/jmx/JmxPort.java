@@ -37,13 +37,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * JMX for other machines, as JConsole expects it: registry and connections on one port, all by TLS. The user is the name of
- * a client of the access file, and the password its token.
+ * Remote JMX as JConsole expects it: the registry and the connections share one TLS port. The user name is a client
+ * name from the access file, and the password is its token.
  */
 public final class JmxPort implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JmxPort.class);
     private static final String ENTRY = "jmxrmi";
-    /** Connections keep a thread each. JConsole has one or two. */
+    /** Each connection holds a thread. JConsole opens one or two. */
     private static final String MOST_THREADS = "64";
 
     private final Registry registry;
@@ -58,18 +58,18 @@ public final class JmxPort implements AutoCloseable {
     }
 
     /**
-     * Listens on all interfaces. Call it once in a process, before anything else uses RMI.
+     * Listens on all interfaces. Call once per process, before anything else uses RMI.
      *
-     * @param host the name or address by which other machines reach this one
-     * @param context has the certificate; asked for each connection
-     * @param file the access file, which is read again when it changes
+     * @param host the name or address that remote clients connect to
+     * @param context supplies the current certificate for each connection
+     * @param file the access file, which is reloaded when it changes
      */
     public static JmxPort open(int port, String host, Supplier<SSLContext> context, Path file) throws IOException {
         var current = new CurrentAccess(file);
         Supplier<AccessList> access = current::list;
         setUnlessGiven("java.rmi.server.hostname", host);
         setUnlessGiven("sun.rmi.transport.tcp.maxConnectionThreads", MOST_THREADS);
-        // Java lets every account of this machine replace entries of a registry. The new entry would get the tokens.
+        // Java lets any local user replace registry entries, and the replacement would receive the tokens.
         setUnlessGiven("sun.rmi.registry.registryFilter", "!*");
         var clientSide = new SslRMIClientSocketFactory();
         var serverSide = new TlsServerSockets(context);
@@ -101,8 +101,9 @@ public final class JmxPort implements AutoCloseable {
     private static void look(CurrentAccess current) {
         try {
             current.look();
-        } catch (RuntimeException | Error e) { // such as a moment without memory: otherwise this would be the last look
-            LOG.warn("the access file could not be read, and is looked at again in a second", e);
+        } catch (RuntimeException
+                | Error e) { // for example, briefly out of memory; an uncaught error would cancel all later reloads
+            LOG.warn("the access file could not be read; retrying in a second", e);
         }
     }
 
@@ -112,7 +113,7 @@ public final class JmxPort implements AutoCloseable {
         }
     }
 
-    /** Gives each connection its own view of the beans. */
+    /** Gives each connection its own view of the MBeans. */
     private static final class GuardedServer extends RMIJRMPServerImpl {
         private static final ThreadLocal<@Nullable MBeanServer> OF_NEW_CLIENT = new ThreadLocal<>();
 
@@ -135,7 +136,7 @@ public final class JmxPort implements AutoCloseable {
                     subject.getPrivateCredentials(Client.class).iterator().next();
             OF_NEW_CLIENT.set(GuardedBeans.of(ManagementFactory.getPlatformMBeanServer(), access, client, caller()));
             try {
-                // Without the subject, for which Java would want a security manager.
+                // Omit the subject, for which Java would require a security manager.
                 return super.makeClient(connectionId, null);
             } finally {
                 OF_NEW_CLIENT.remove();
@@ -171,7 +172,7 @@ public final class JmxPort implements AutoCloseable {
             return new Subject(true, Set.of(new JMXPrincipal(client.name())), Set.of(), Set.of(client));
         }
 
-        /** At most one a second is logged. */
+        /** Returns the exception for a failed login, and writes at most one audit line per second. */
         private static SecurityException refused(String who, String why) {
             long now = System.nanoTime();
             long last = REFUSED.get();
@@ -190,19 +191,19 @@ public final class JmxPort implements AutoCloseable {
         }
     }
 
-    /** Ends all connections. */
+    /** Closes all connections. */
     @Override
     public void close() {
         looks.shutdownNow();
         try {
             connector.stop();
         } catch (IOException e) {
-            // A client is gone already.
+            // A client has already disconnected.
         } finally {
             try {
                 UnicastRemoteObject.unexportObject(registry, true);
             } catch (NoSuchObjectException e) {
-                // It was closed before.
+                // Already closed.
             }
         }
     }

@@ -9,8 +9,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
 /**
- * Server sockets whose connections speak TLS, each with the newest certificate. One object is equal only to itself, so that
- * RMI serves the registry and the connections on the same port.
+ * Creates TLS server sockets that use the current certificate for each connection. An instance equals itself, so RMI
+ * serves the registry and the connections on the same port.
  */
 record TlsServerSockets(Supplier<SSLContext> context) implements RMIServerSocketFactory {
     @Override
@@ -20,7 +20,7 @@ record TlsServerSockets(Supplier<SSLContext> context) implements RMIServerSocket
             public Socket accept() throws IOException {
                 Socket plain = super.accept();
                 try {
-                    // The handshake comes with the first read, on the thread of the connection.
+                    // The handshake happens on the first read, on the connection's thread.
                     var tls = (SSLSocket) context.get()
                             .getSocketFactory()
                             .createSocket(plain, plain.getInetAddress().getHostAddress(), plain.getPort(), true);

@@ -1,6 +1,6 @@
 /**
- * JMX for other machines: {@code JmxPort} listens with the node's certificate and asks for tokens, {@code GuardedBeans}
- * is all that a client sees of this JVM.
+ * Remote JMX. {@code JmxPort} listens with the node's certificate and authenticates tokens, and {@code GuardedBeans}
+ * limits what a client sees of this JVM.
  */
 @NullMarked
 package io.raftqueue.server.jmx;

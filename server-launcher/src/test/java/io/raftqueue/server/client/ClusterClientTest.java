@@ -118,6 +118,6 @@ class ClusterClientTest {
                 .hasMessage("there is no token; pass the token with --token-file=FILE or in RAFTQUEUE_TOKEN");
         assertThatThrownBy(() ->
                         client(server(asked, 404, "<html>")).get("/queues").json())
-                .hasMessageContaining("give --server the HTTP address of a RaftQueue node");
+                .hasMessageContaining("set --server to the HTTP address of a RaftQueue node");
     }
 }

@@ -162,7 +162,7 @@ class CommandsTest {
         Typed sent = queueWith(lines + "x".repeat(2 << 20), "send", "big");
 
         assertThat(sent.code()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(sent.err()).contains("lines 1001 to 1501 were not sent", "go on with --skip=1000");
+        assertThat(sent.err()).contains("lines 1001 to 1501 were not sent", "resume with --skip=1000");
         assertThat(bodies("big")).hasSize(1_000);
     }
 
@@ -225,7 +225,7 @@ class CommandsTest {
                         text -> assertThat(text).contains("\"payload\":\"text\"", "text/plain"),
                         bytes -> assertThat(bytes).contains("\"payloadBase64\":\"/w==\"", "octet-stream"));
         assertThat(queue("move", "from", "to").code()).isEqualTo(CommandFailure.NOTHING);
-        assertThat(queue("move", "to", "to").err()).contains("give another queue");
+        assertThat(queue("move", "to", "to").err()).contains("specify a different destination");
     }
 
     @Test
@@ -269,7 +269,7 @@ class CommandsTest {
         queue("send", "own", "x");
 
         assertThat(queue("purge", "own").err())
-                .startsWith("remove 1 messages of own? nobody can answer here: add --yes");
+                .startsWith("remove 1 messages from own? cannot prompt without a terminal: add --yes");
         assertThat(queue("purge", "own", "--yes").out()).contains("{\"purged\":1}");
         assertThat(queue("delete", "own", "--yes").code()).isZero();
         assertThat(queue("delete", "own", "--yes").code()).isEqualTo(CommandFailure.NOTHING);
@@ -280,15 +280,15 @@ class CommandsTest {
             delimiter = '|',
             value = {
                 "set own colour=red | there is no setting \"colour\": it is one of maxMessages",
-                "set own lease | lease is no setting: write NAME=VALUE",
-                "send own x --delay=soon | --delay=soon is no time",
+                "set own lease | lease is not a valid setting: write NAME=VALUE",
+                "send own x --delay=soon | --delay=soon is not a valid duration",
                 "send own x --dely=5s | unknown flag --dely=5s: did you mean --delay",
-                "receive own --max=0 | --max=0 is no number of messages",
-                "peek own --max=0 | --max=0 is no number of messages",
-                "dead own --max=0 | --max=0 is no number of messages",
-                "tail own --max=-1 | --max=-1 is no number of messages",
-                "requeue own 0 | 0 is no id of a message",
-                "move own other --max=0 | --max=0 is no number of messages",
+                "receive own --max=0 | --max=0 is not a valid message count",
+                "peek own --max=0 | --max=0 is not a valid message count",
+                "dead own --max=0 | --max=0 is not a valid message count",
+                "tail own --max=-1 | --max=-1 is not a valid message count",
+                "requeue own 0 | 0 is not a valid message id",
+                "move own other --max=0 | --max=0 is not a valid message count",
                 "send own x --content-type=text/\u00fc | the body does not say what to send",
                 "receive | QUEUE is missing",
                 "recieve own | unexpected argument recieve: did you mean receive",
@@ -299,7 +299,7 @@ class CommandsTest {
                 "-haddr=localhost:1 purge own --yes | put purge first, and -haddr=localhost:1 after it",
                 "help | unexpected argument help: -h lists",
                 "peek a/b | queue name",
-                "work own -- ./nothing.sh | there is no program ./nothing.sh that can be run",
+                "work own -- ./nothing.sh | cannot find executable ./nothing.sh",
                 "peek own --server=localhost | address --server=localhost is malformed: it has no port",
             })
     void wrongWordsGetOneLineThatHelps(String line, String help) {

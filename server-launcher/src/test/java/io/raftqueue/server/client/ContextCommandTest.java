@@ -47,7 +47,7 @@ class ContextCommandTest {
         assertThat(queue("context remove test").code()).isZero();
         assertThat(queue("context --json=false").out()).contains("  shop").doesNotContain("*");
         assertThat(queue("context select test").err())
-                .isEqualTo("there is no context test: there is shop" + System.lineSeparator());
+                .isEqualTo("there is no context test: choose from shop" + System.lineSeparator());
     }
 
     @Test

@@ -121,11 +121,11 @@ class ImportCommandTest {
         assertThat(broken.code()).isEqualTo(1);
         assertThat(broken.out()).contains("\"stored\":2,", "\"refused\":2");
         assertThat(broken.err().lines()).hasSize(2);
-        assertThat(broken.err()).contains("line 2 was not imported: it is no JSON", "line 4 was not imported");
+        assertThat(broken.err()).contains("line 2 was not imported: it is not valid JSON", "line 4 was not imported");
 
         Typed nowhere = imported("{\"n\":1}\n");
         assertThat(nowhere.code()).isEqualTo(2);
-        assertThat(nowhere.err()).contains("line 1 names no queue: say where it goes by --to=QUEUE");
+        assertThat(nowhere.err()).contains("line 1 names no queue: specify one with --to=QUEUE");
     }
 
     @Test

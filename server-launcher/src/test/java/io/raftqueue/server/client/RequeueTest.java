@@ -56,7 +56,7 @@ class RequeueTest extends BehindProxy {
         Typed requeued = typed("requeue", name);
 
         assertThat(requeued.code()).isEqualTo(1);
-        assertThat(requeued.err()).startsWith("4000 messages were requeued, but they fail again as fast");
+        assertThat(requeued.err()).startsWith("4000 messages were requeued, but they fail again immediately");
     }
 
     @Test
@@ -66,6 +66,6 @@ class RequeueTest extends BehindProxy {
         proxy(with(":requeue"), BehindProxy::pass, request -> page(404, "gone"));
         Typed requeued = typed("requeue", name);
         assertThat(requeued.code()).isEqualTo(1);
-        assertThat(requeued.err()).startsWith("1000 messages are ready again");
+        assertThat(requeued.err()).startsWith("1000 messages were requeued");
     }
 }

@@ -33,7 +33,7 @@ class UnreadImportTest extends BehindProxy {
             stdin.write(String.join("\n", numbers(1_001)).getBytes(StandardCharsets.UTF_8));
         }
         assertThat(new String(command.getErrorStream().readAllBytes(), StandardCharsets.UTF_8))
-                .contains("may be stored or not", "1000 messages are known to be stored");
+                .contains("may or may not be stored", "1000 messages are known to be stored");
         assertThat(command.waitFor()).isEqualTo(143);
     }
 

@@ -31,25 +31,25 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Writes a backup of a running cluster into a file. */
+/** Writes a backup of a running cluster to a file. */
 @Command(
         name = "backup",
         customSynopsis =
                 "queue backup [FILE|DIR|-] [--keep=N] [--server=HOST:PORT,...] [--ca=FILE] [--token-file=FILE]",
-        description =
-                "Write everything that a running cluster has into one file, for \"queue restore\". The cluster goes on"
-                        + " meanwhile. The file gets its name when it is whole, was read again and is on the disk.",
+        description = "Back up a running cluster to a single file for \"queue restore\". The cluster stays "
+                + "available. The file gets its final name only after it is complete, verified and synced "
+                + "to disk.",
         footer = {
             "",
-            "Exit codes: 0 when the backup is whole; 1 when there is none (the reason is printed);",
-            "2 for a wrong command line."
+            "Exit codes: 0 if the backup is complete; 1 if no backup was written (see stderr);",
+            "2 on a usage error."
         })
 public final class BackupCommand implements Callable<Integer> {
-    /** A node writes a snapshot first. */
+    /** The extra time for the first byte, because the node writes a snapshot first. */
     private static final Duration FIRST = Duration.ofMinutes(5);
 
     private static final int TRIES = 3;
-    private static final String GIVE_A_NODE = "give --server the HTTP address of a RaftQueue node";
+    private static final String GIVE_A_NODE = "set --server to the HTTP address of a RaftQueue node";
     private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
             .withZone(ZoneOffset.UTC);
     private static final String NAMES = "raftqueue-[0-9]{8}T[0-9]{6}Z\\.backup";
@@ -57,14 +57,14 @@ public final class BackupCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "FILE|DIR|-",
-            description =
-                    "Where to write it. In a directory, its name has the time. - is stdout. Default: this directory.")
+            description = "Output file, a directory (for a timestamped file), or - for stdout. Default: the "
+                    + "current directory.")
     private String place = ".";
 
     @Option(
             names = "--keep",
             paramLabel = "N",
-            description = "Afterwards, keep only the newest N backups in DIR whose names have the time.")
+            description = "After the backup, keep only the newest N timestamped backups in DIR.")
     private @Nullable Integer keep;
 
     @Mixin
@@ -75,7 +75,7 @@ public final class BackupCommand implements Callable<Integer> {
         boolean named = place.equals("-") || !Files.isDirectory(Path.of(Given.atHome(place)));
         if (keep != null && (named || keep < 1)) {
             throw CommandFailure.usage("--keep=" + keep
-                    + (named ? " needs a directory, for backups with the time in their names" : " is below 1"));
+                    + (named ? " needs a directory for timestamped backups" : " is invalid: use 1 or more"));
         }
         ClusterClient client = options.connect();
         if (place.equals("-")) {
@@ -85,7 +85,7 @@ public final class BackupCommand implements Callable<Integer> {
         Path given = Path.of(Given.atHome(place));
         Path file = named ? given : given.resolve(NAME.format(Instant.now())).normalize();
         if (!named) {
-            BackupFile.deleteCutOff(given, NAMES); // before the new one, which needs the room
+            BackupFile.deleteCutOff(given, NAMES); // first, because the new backup needs the space
         }
         print(file, toFile(client, file));
         if (keep != null) {
@@ -104,12 +104,12 @@ public final class BackupCommand implements Callable<Integer> {
             fetch(client, backup);
             return backup.publish();
         } catch (DamagedBackupException e) {
-            throw CommandFailure.runtime("what was written is no whole backup (" + e.getMessage()
-                    + "), and was deleted: look after the disk of " + file + ", and run this again");
+            throw CommandFailure.runtime("the written file is not a complete backup (" + e.getMessage()
+                    + ") and was deleted: check the disk of " + file + ", and run this again");
         }
     }
 
-    /** When a node ends in the middle, or a server is no node, the next one is asked. */
+    /** Fails over to the next server if a node dies mid-transfer, or a server is not a node. */
     private static void fetch(ClusterClient client, BackupFile backup) throws InterruptedException {
         for (int tries = 1; ; tries++) {
             try (InputStream stream = stream(client)) {
@@ -125,24 +125,23 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     private static CommandFailure noBackup(ClusterClient client, IOException e) {
-        return CommandFailure.runtime("what " + client.server() + " sent is no whole backup (" + e.getMessage()
-                + "), and nothing of it was kept: " + GIVE_A_NODE);
+        return CommandFailure.runtime("the response from " + client.server() + " is not a complete backup ("
+                + e.getMessage() + ") and was discarded: " + GIVE_A_NODE);
     }
 
     private static CommandFailure cutOff(ClusterClient client, IOException e) {
         return CommandFailure.runtime("the backup was cut off by " + client.server() + " (" + CommandFailure.oneLine(e)
-                + "), and nothing of it was kept: run this again, and give --server all nodes, so that another one can be"
-                + " asked");
+                + ") and was discarded: run this again, and list all nodes in --server to allow failover");
     }
 
-    /** What was written cannot be taken back, so a backup that is not whole is a failure at once. */
+    /** Output cannot be taken back, so an incomplete backup fails without a retry. */
     private static void toStdout(ClusterClient client) throws InterruptedException {
         try (InputStream stream = stream(client);
                 OutputStream out = new FileOutputStream(FileDescriptor.out)) {
             BackupFile.copy(stream, out::write);
         } catch (IOException e) {
             String cure = e instanceof DamagedBackupException ? GIVE_A_NODE : "run this again";
-            throw CommandFailure.runtime("what stdout got from " + client.server() + " is no whole backup ("
+            throw CommandFailure.runtime("the output from " + client.server() + " is not a complete backup ("
                     + CommandFailure.oneLine(e) + "): delete it, and " + cure);
         }
     }
@@ -163,7 +162,7 @@ public final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    /** The backup that was just made stays, whatever the time is in the names of the others. */
+    /** Deletes old backups. The new one is always kept, whatever timestamps the others have. */
     private static void deleteOlder(Path directory, Path made, int keep) {
         try (Stream<Path> files = Files.list(directory)) {
             List<Path> newestFirst = files.filter(
@@ -175,8 +174,8 @@ public final class BackupCommand implements Callable<Integer> {
                 Files.delete(old);
             }
         } catch (IOException e) {
-            throw CommandFailure.runtime("the backup is whole, but older ones in " + directory
-                    + " could not be deleted (" + CommandFailure.oneLine(e) + "): delete them yourself");
+            throw CommandFailure.runtime("the backup is complete, but older backups in " + directory
+                    + " could not be deleted (" + CommandFailure.oneLine(e) + "): delete them manually");
         }
     }
 }

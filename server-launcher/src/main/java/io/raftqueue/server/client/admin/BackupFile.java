@@ -26,8 +26,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A file that gets its name when all of it was written, read again and forced to the disk. Until then it is called {@code
- * NAME.part}, and what had the name before stays. Only its owner can read it, because it has every message.
+ * A backup file that gets its final name only after it is fully written, verified and synced. Until then it is called
+ * {@code NAME.part}, and an existing file with the final name is untouched. Only the owner can read it, because it
+ * contains every message.
  */
 final class BackupFile implements AutoCloseable {
     private static final int PIECE = 256 << 10;
@@ -45,7 +46,9 @@ final class BackupFile implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(whenInterrupted);
     }
 
-    /** @throws CommandFailure if it cannot be written, or another command writes it */
+    /**
+     * @throws CommandFailure if the file cannot be written, or another command is writing it
+     */
     static BackupFile create(Path file) {
         Path part = file.resolveSibling(file.getFileName() + ".part");
         try {
@@ -58,7 +61,7 @@ final class BackupFile implements AutoCloseable {
             try {
                 locked = channel.tryLock() != null;
             } catch (OverlappingFileLockException e) {
-                // in this process
+                // locked by this process
             } finally {
                 if (!locked) {
                     channel.close();
@@ -66,21 +69,22 @@ final class BackupFile implements AutoCloseable {
             }
             if (!locked) {
                 throw CommandFailure.runtime(
-                        "another command writes " + part + " now: wait for it, or give this backup another name");
+                        "another command is writing " + part + ": wait for it to finish, or choose another name");
             }
             channel.truncate(0);
             return new BackupFile(file, part, channel);
         } catch (NoSuchFileException e) {
-            throw CommandFailure.runtime("there is no directory for " + file + ": make it, or give another place");
+            throw CommandFailure.runtime(
+                    "there is no directory for " + file + ": create it, or choose another location");
         } catch (IOException e) {
             throw unwritten(part, e);
         }
     }
 
     /**
-     * Deletes what commands left that were killed: with the time in its name, each backup would leave another one.
+     * Deletes the partial files of killed commands. With timestamped names they would otherwise accumulate.
      *
-     * @param names those of whole backups, as a regular expression
+     * @param names a regular expression for the names of complete backups
      */
     static void deleteCutOff(Path directory, String names) throws IOException {
         List<Path> parts;
@@ -91,11 +95,11 @@ final class BackupFile implements AutoCloseable {
         for (Path part : parts) {
             try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE);
                     FileLock lock = channel.tryLock()) {
-                if (lock != null) { // else its command still writes it
+                if (lock != null) { // otherwise its command is still writing it
                     Files.delete(part);
                 }
             } catch (IOException | OverlappingFileLockException e) {
-                // It stays, as one of another user does. The new backup matters more.
+                // Leave the file, which may belong to another user. The new backup matters more.
             }
         }
     }
@@ -110,15 +114,15 @@ final class BackupFile implements AutoCloseable {
 
     private static CommandFailure unwritten(Path part, IOException e) {
         return CommandFailure.runtime(part + " cannot be written (" + CommandFailure.oneLine(e)
-                + "): nothing was kept; make room there, or give another place");
+                + "): nothing was kept; free up space there, or choose another location");
     }
 
     /**
-     * Writes everything that the stream has, from the beginning of the file on. It is checked as it comes, so what {@link
-     * #publish} finds is of the disk.
+     * Writes the whole stream from the start of the file. The data is verified as it arrives, so any damage that
+     * {@link #publish} finds was caused by the disk.
      *
-     * @throws IOException if the stream ends early, or has no whole backup; then this can be called again
-     * @throws CommandFailure if it cannot be written
+     * @throws IOException if the stream is truncated or is not a complete backup; the call can then be retried
+     * @throws CommandFailure if the file cannot be written
      */
     void write(InputStream from) throws IOException {
         try {
@@ -147,7 +151,9 @@ final class BackupFile implements AutoCloseable {
         void write(byte[] bytes, int offset, int length) throws IOException;
     }
 
-    /** @throws DamagedBackupException as soon as it is clear that the stream has no whole backup */
+    /**
+     * @throws DamagedBackupException as soon as the stream turns out not to be a complete backup
+     */
     static void copy(InputStream from, Sink to) throws IOException {
         var copied = new FilterInputStream(from) {
             @Override
@@ -159,13 +165,13 @@ final class BackupFile implements AutoCloseable {
                 return count;
             }
         };
-        BackupReader.check(new BufferedInputStream(copied, PIECE)); // which never reads single bytes of it
+        BackupReader.check(new BufferedInputStream(copied, PIECE)); // the buffer never calls the single-byte read()
     }
 
     /**
-     * Reads what was written again, and gives it its name.
+     * Verifies the written file and renames it to its final name.
      *
-     * @throws DamagedBackupException if it is no whole backup; the name is as it was
+     * @throws DamagedBackupException if it is not a complete backup; the final name is untouched
      * @throws CommandFailure if the disk fails
      */
     BackupReader.Content publish() throws DamagedBackupException {
@@ -191,11 +197,11 @@ final class BackupFile implements AutoCloseable {
         try {
             Files.deleteIfExists(part);
         } catch (IOException e) {
-            // It stays, and the next backup with this name begins with it.
+            // The next backup with this name overwrites it.
         }
     }
 
-    /** Deletes what was not published. */
+    /** Deletes the file unless it was published. */
     @Override
     public void close() throws IOException {
         delete();
@@ -203,7 +209,7 @@ final class BackupFile implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(whenInterrupted);
         } catch (IllegalStateException ending) {
-            // It runs.
+            // The hook is already running.
         }
     }
 }

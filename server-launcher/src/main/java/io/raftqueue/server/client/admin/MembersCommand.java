@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Shows and changes who is in the cluster, and who leads it. */
+/** Lists and changes the members of a cluster, and transfers leadership. */
 @Command(
         name = "members",
         customSynopsis = {
@@ -29,11 +29,11 @@ import picocli.CommandLine.Parameters;
             "       queue members remove ID [--force]",
             "       queue members lead ID"
         },
-        description = "Show the members of a cluster, or change them. All of it can be repeated.",
+        description = "List or change the members of a cluster. All subcommands are safe to retry.",
         footer = {
             "",
-            "Exit codes: 0 when it is done; 1 when it is not (the reason is printed); 2 for a wrong command line;",
-            "3 when there is no such member."
+            "Exit codes: 0 on success; 1 on failure (see stderr); 2 on a usage error;",
+            "3 if the member does not exist."
         })
 public final class MembersCommand implements Callable<Integer> {
     private static final String MEMBERS = "/members";
@@ -71,16 +71,16 @@ public final class MembersCommand implements Callable<Integer> {
     }
 
     private static String path(String id) {
-        return MEMBERS + "/" + ClusterClient.part("the id of the member", id);
+        return MEMBERS + "/" + ClusterClient.part("the member id", id);
     }
 
     @Command(
             customSynopsis = "queue members add ID HOST:PORT",
-            description =
-                    "Add a node that runs and waits for it, as \"queue -id=ID\" does. It gets all messages, then a vote.")
+            description = "Add a running node that is waiting to be joined (\"queue -id=ID\"). It catches up, "
+                    + "then becomes a voter.")
     int add(
             @Parameters(paramLabel = "ID", description = "Its -id.") String id,
-            @Parameters(paramLabel = "HOST:PORT", description = "Its Raft address (-raddr).") String address,
+            @Parameters(paramLabel = "HOST:PORT", description = "The node's Raft address (-raddr).") String address,
             @Mixin ServerOptions given)
             throws InterruptedException {
         HostPort raft = Given.address("HOST:PORT", address, HostPort.Use.TO_REACH);
@@ -104,11 +104,11 @@ public final class MembersCommand implements Callable<Integer> {
 
     @Command(
             customSynopsis = "queue members remove ID [--force]",
-            description =
-                    "Remove a node that will not come back, or before it is switched off. The leader can be removed, too.")
+            description = "Remove a node that has failed permanently or is being decommissioned. The leader can"
+                    + " be removed too.")
     int remove(
             @Parameters(paramLabel = "ID", description = "A member.") String id,
-            @Option(names = "--force", description = "Also if the cluster then has no majority that is up.")
+            @Option(names = "--force", description = "Remove it even if no majority of the remaining members is up.")
                     boolean force,
             @Mixin ServerOptions given)
             throws InterruptedException {
@@ -122,8 +122,8 @@ public final class MembersCommand implements Callable<Integer> {
 
     @Command(
             customSynopsis = "queue members lead ID",
-            description = "Hand leadership over to this member, as before maintenance of the leader.")
-    int lead(@Parameters(paramLabel = "ID", description = "The next leader.") String id, @Mixin ServerOptions given)
+            description = "Transfer leadership to this member, for example before maintenance on the leader.")
+    int lead(@Parameters(paramLabel = "ID", description = "The new leader.") String id, @Mixin ServerOptions given)
             throws InterruptedException {
         ClusterClient client = given.connect();
         String path = path(id) + "/lead";
@@ -144,18 +144,19 @@ public final class MembersCommand implements Callable<Integer> {
             } else if (done.status() != CONFLICT || leader.equals(before)) {
                 throw request.refused(done);
             }
-            before = leader; // another one may have been elected meanwhile
+            before = leader; // another leader may have been elected in the meantime
         }
     }
 
-    /** Only the leader can hand over. */
+    /** Sends the request to the leader, because only the leader can transfer leadership. */
     private static NodeClient.Answer ofLeader(ClusterClient client, String leader, String http, String path)
             throws InterruptedException {
         try {
             return client.node().post(HostPort.parse(http, HostPort.Use.TO_REACH), path, "");
         } catch (IOException | IllegalArgumentException e) {
-            throw CommandFailure.runtime("only the leader can hand over, and " + leader + " is not reached at "
-                    + Output.orDash(http) + " from here: give --server its HTTP address, or run this on its machine");
+            throw CommandFailure.runtime("only the leader can transfer leadership, and " + leader
+                    + " is unreachable at " + Output.orDash(http)
+                    + " from here: set --server to its HTTP address, or run this on its machine");
         }
     }
 }

@@ -25,9 +25,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands about whole queues. */
+/** The commands that operate on whole queues. */
 public final class QueueCommands {
-    private static final String CODES = "Exit codes: 0 when it is done; 1 when it fails; 2 for a wrong command line;";
+    private static final String CODES = "Exit codes: 0 on success; 1 on failure; 2 on a usage error;";
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -38,12 +38,12 @@ public final class QueueCommands {
         out.done(out.isJson() ? json.toString() : number + " " + done);
     }
 
-    /** All queues with their figures. */
+    /** Lists all queues with their stats. */
     @Command(
             name = "list",
             customSynopsis = "queue list [OPTIONS]",
-            description = "Show the queues with their figures.",
-            footer = {"", CODES, "3 when there is no queue."})
+            description = "List the queues and their stats.",
+            footer = {"", CODES, "3 if there are no queues."})
     public static final class ListQueues implements Callable<Integer> {
         @Mixin
         private final ServerOptions server = new ServerOptions();
@@ -53,7 +53,7 @@ public final class QueueCommands {
             JsonNode queues = server.connect().get("/queues").json().path("queues");
             Output out = server.output();
             if (queues.isEmpty()) {
-                throw CommandFailure.nothing("there is no queue: the first send makes one");
+                throw CommandFailure.nothing("there is no queue yet: the first send creates one");
             }
             var rows = new ArrayList<List<String>>();
             for (JsonNode queue : queues) {
@@ -77,13 +77,19 @@ public final class QueueCommands {
     @Command(
             name = "set",
             customSynopsis = "queue set QUEUE [NAME=VALUE ...] [OPTIONS]",
-            description = "Change settings of a queue, such as maxDeliveries=5 or lease=5m, and show all of them.",
-            footer = {"", CODES, "3 when there is no such queue."})
+            description = "Change a queue's settings, such as maxDeliveries=5 or lease=5m, and show all settings.",
+            footer = {"", CODES, "3 if the queue does not exist."})
     public static final class SetSettings implements Callable<Integer> {
-        @Parameters(index = "0", paramLabel = "QUEUE", description = "It is made if it is not there.")
+        @Parameters(
+                index = "0",
+                paramLabel = "QUEUE",
+                description = "Queue name. Changing a setting creates the queue if needed.")
         private String queue = "";
 
-        @Parameters(index = "1..*", paramLabel = "NAME=VALUE", description = "Without any, only show them.")
+        @Parameters(
+                index = "1..*",
+                paramLabel = "NAME=VALUE",
+                description = "Settings to change. Omit to show the current settings.")
         private List<String> changes = List.of();
 
         @Mixin
@@ -95,13 +101,14 @@ public final class QueueCommands {
             for (String change : changes) {
                 int equals = change.indexOf('=');
                 if (equals < 1) {
-                    throw CommandFailure.usage(change + " is no setting: write NAME=VALUE, such as maxDeliveries=5");
+                    throw CommandFailure.usage(
+                            change + " is not a valid setting: write NAME=VALUE, such as maxDeliveries=5");
                 }
                 try {
                     QueueSetting setting = QueueSetting.named(change.substring(0, equals));
                     String text = change.substring(equals + 1).strip();
                     long value = setting.read(text);
-                    var unused = setting.change().apply(QueueSettings.DEFAULTS, value); // checks its range
+                    var unused = setting.change().apply(QueueSettings.DEFAULTS, value); // validates the range
                     switch (setting.kind()) {
                         case COUNT -> json.put(setting.name(), value);
                         case FLAG -> json.put(setting.name(), value == 1);
@@ -129,16 +136,20 @@ public final class QueueCommands {
         }
     }
 
-    /** Lets dead letters be delivered again. */
+    /** Requeues dead letters. */
     @Command(
             name = "requeue",
             customSynopsis = "queue requeue QUEUE [ID] [OPTIONS]",
-            description = "Let messages that were set aside be delivered again: all of them, or one.",
-            footer = {"", CODES, "3 when there is none."})
+            description = "Requeue one or all dead letters for delivery.",
+            footer = {"", CODES, "3 if there is nothing to requeue."})
     public static final class Requeue extends OfQueue {
         private static final int AT_ONCE = 1_000;
 
-        @Parameters(index = "1", arity = "0..1", paramLabel = "ID", description = "As \"queue dead\" shows it.")
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "ID",
+                description = "Message id, as shown by \"queue dead\". Default: all.")
         private @Nullable Long id;
 
         @Mixin
@@ -147,11 +158,13 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             if (id != null && id < 1) {
-                throw CommandFailure.usage(id + " is no id of a message: \"queue dead " + queue + "\" shows them");
+                throw CommandFailure.usage(
+                        id + " is not a valid message id: \"queue dead " + queue + "\" lists the ids");
             }
             ClusterClient client = server.connect().patient(PATIENCE);
             var session = new RequestNumbers();
-            // What fails again meanwhile is dead again, and comes first: without a bound the command might never end.
+            // Messages that fail again are dead-lettered again and requeued first, so without a bound this might never
+            // end.
             long atStart = id != null
                     ? 1
                     : client.get(ClusterClient.queue(queue)).json().path("dead").asLong();
@@ -159,8 +172,9 @@ public final class QueueCommands {
             long some;
             do {
                 if (all > 2 * atStart + AT_ONCE) {
-                    throw CommandFailure.runtime(all + " messages were requeued, but they fail again as fast, and newer"
-                            + " ones may still be dead: \"queue set " + queue + " paused=true\" first, then repeat it");
+                    throw CommandFailure.runtime(all
+                            + " messages were requeued, but they fail again immediately, and newer ones may still "
+                            + "be dead-lettered: run \"queue set " + queue + " paused=true\" first, then retry");
                 }
                 try {
                     some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
@@ -179,14 +193,14 @@ public final class QueueCommands {
         }
 
         private static CommandFailure stopped(CommandFailure cause, long done) {
-            // "No such queue" is the answer to all tries with this number.
+            // "No such queue" applies to all attempts with this number.
             boolean inDoubt = cause.isInDoubt() && cause.exitCode() != CommandFailure.NOTHING;
             if (done == 0 && !inDoubt) {
                 return cause;
             }
             String howFar = done == 0
-                    ? "messages may be ready again or not"
-                    : done + " messages are ready again" + (inDoubt ? ", and perhaps more" : "");
+                    ? "messages may or may not have been requeued"
+                    : done + " messages were requeued" + (inDoubt ? ", and possibly more" : "");
             return CommandFailure.runtime(howFar + ": " + CommandFailure.oneLine(cause));
         }
     }
@@ -195,10 +209,10 @@ public final class QueueCommands {
     @Command(
             name = "purge",
             customSynopsis = "queue purge QUEUE [--dead] [--yes] [OPTIONS]",
-            description = "Remove all messages that are ready or delayed. Leased ones stay.",
-            footer = {"", CODES, "3 when there was none."})
+            description = "Delete all ready and delayed messages. Leased messages are kept.",
+            footer = {"", CODES, "3 if there was nothing to delete."})
     public static final class Purge extends OfQueue {
-        @Option(names = "--dead", description = "Remove those that were set aside instead.")
+        @Option(names = "--dead", description = "Delete the dead letters instead.")
         private boolean dead;
 
         @Mixin
@@ -215,7 +229,7 @@ public final class QueueCommands {
                     ? figures.path("dead").asLong()
                     : figures.path("depth").asLong() + figures.path("delayed").asLong();
             if (count > 0) {
-                question.ask("remove " + count + (dead ? " dead" : "") + " messages of " + queue + "?");
+                question.ask("remove " + count + (dead ? " dead" : "") + " messages from " + queue + "?");
             }
             long purged = client.delete(ClusterClient.queue(queue) + "/messages" + (dead ? "?state=dead" : ""))
                     .json()
@@ -230,8 +244,8 @@ public final class QueueCommands {
     @Command(
             name = "delete",
             customSynopsis = "queue delete QUEUE [--yes] [OPTIONS]",
-            description = "Remove a queue with all its messages and settings.",
-            footer = {"", CODES, "3 when there is no such queue."})
+            description = "Delete a queue with all its messages and settings.",
+            footer = {"", CODES, "3 if the queue does not exist."})
     public static final class Delete extends OfQueue {
         @Mixin
         private final Question question = new Question();
@@ -253,27 +267,26 @@ public final class QueueCommands {
         }
     }
 
-    /** Moves what is ready to another queue. */
+    /** Moves ready messages to another queue. */
     @Command(
             name = "move",
             customSynopsis = "queue move FROM TO [--max=N] [OPTIONS]",
-            description =
-                    "Move the messages that are ready to another queue, in order. Each leaves the one in the step that"
-                            + " puts it into the other, so none is lost or doubled.",
-            footer = {"", CODES, "3 when there was none."})
+            description = "Move ready messages to another queue, in order. Each message moves atomically, so "
+                    + "none is lost or duplicated.",
+            footer = {"", CODES, "3 if there was nothing to move."})
     public static final class Move implements Callable<Integer> {
         private static final int AT_ONCE = 100;
 
-        @Parameters(index = "0", paramLabel = "FROM", description = "Name of a queue.")
+        @Parameters(index = "0", paramLabel = "FROM", description = "Source queue.")
         private String from = "";
 
-        @Parameters(index = "1", paramLabel = "TO", description = "Name of another queue.")
+        @Parameters(index = "1", paramLabel = "TO", description = "Destination queue.")
         private String to = "";
 
         @Option(
                 names = {"-n", "--max"},
                 paramLabel = "N",
-                description = "At most so many messages. Default: all.")
+                description = "Maximum number of messages. Default: all.")
         private long max = Long.MAX_VALUE;
 
         @Mixin
@@ -282,7 +295,8 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             if (from.equals(to)) {
-                throw CommandFailure.usage("both are " + from + ": give another queue to move to");
+                throw CommandFailure.usage(
+                        "source and destination are both " + from + ": specify a different destination");
             }
             OfQueue.checkMax(max, 1);
             var leases = new HeldLeases(server.connect(), from, HeldLeases.USUAL, PATIENCE);
@@ -305,11 +319,11 @@ public final class QueueCommands {
                 } catch (CommandFailure e) {
                     progress.end();
                     if (moved == 0 && some.isEmpty()) {
-                        throw e; // with its exit code, such as that for no queue
+                        throw e; // keeps its exit code, such as the one for a missing queue
                     }
                     String count = moved + (e.isInDoubt() && !some.isEmpty() ? " or " + (moved + 1) : "");
                     throw CommandFailure.runtime(
-                            count + " messages were moved, the others stay: " + CommandFailure.oneLine(e));
+                            count + " messages were moved, the rest remain: " + CommandFailure.oneLine(e));
                 } finally {
                     leases.giveBack(some.subList(done, some.size()));
                 }

@@ -15,13 +15,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends batches of messages to one queue, each batch once, though its connection may break and another node may be asked.
+ * Sends batches of messages to one queue. Each batch is stored once, even if the connection breaks and the client fails
+ * over.
  *
- * <p>A key for each message would do that, but a million of them fill the table of the whole cluster for ten minutes, and a queue
- * may forget keys sooner than the next try comes. So each batch has a number. Not for several threads.
+ * <p>An idempotency key per message would also achieve that, but a million keys fill the cluster-wide table for ten
+ * minutes, and a queue's deduplication window may be shorter than the retry delay. So each batch has a sequence number
+ * instead. Not thread-safe.
  */
 public final class BatchSender {
-    /** A node takes up to 16 MiB. */
+    /** A node accepts requests of up to 16 MiB. */
     public static final int BYTES = 8 << 20;
 
     public static final int MESSAGES = 1_000;
@@ -33,7 +35,7 @@ public final class BatchSender {
     private final String path;
     private final RequestNumbers session = new RequestNumbers();
 
-    /** The last batch, if it failed. Also "not applied" speaks of one attempt only, and a proxy may have made two. */
+    /** The last batch, if it failed. Even "not applied" describes only one attempt, and a proxy may have made two. */
     private ClusterClient.@Nullable Request open;
 
     public BatchSender(ClusterClient client, String queue) {
@@ -42,12 +44,14 @@ public final class BatchSender {
     }
 
     /**
-     * Stores all or none, and returns when they are stored. The same messages right after a failure are another try of that
-     * batch. Only a single message waits for room: there may never be enough for more.
+     * Stores all messages or none, and returns when they are stored. Sending the same messages right after a failure
+     * retries that batch. Only a single message waits for capacity, because there may never be enough for more.
      *
-     * @param messages each as an element of {@code {"messages":[…]}}; one to {@link #MESSAGES}, with {@link #BYTES}
-     * @return their ids; none if they are several, and the queue has no room for all of them
-     * @throws CommandFailure if they were refused, or no node can take them; it says if they may be stored all the same
+     * @param messages the elements of {@code {"messages":[…]}}; one to {@link #MAX_MESSAGES}, of about
+     *     {@link #MAX_BYTES} at most
+     * @return their ids; empty if there are several messages and the queue lacks capacity for all of them
+     * @throws CommandFailure if they were rejected or no node is available; it reports whether they may have been
+     *     stored anyway
      */
     public List<String> send(List<byte[]> messages) throws InterruptedException {
         byte[] body = body(messages);
@@ -66,7 +70,7 @@ public final class BatchSender {
         }
     }
 
-    /** As {@link #send(List)}, but several messages wait so long for room. */
+    /** Like {@link #send(List)}, but a batch of several messages waits up to the given time for capacity. */
     List<String> send(List<byte[]> messages, Duration forRoom) throws InterruptedException {
         long end = System.nanoTime() + forRoom.toNanos();
         List<String> ids = send(messages);
@@ -85,7 +89,7 @@ public final class BatchSender {
         JsonNode stored = answer.json().path("ids");
         if (stored.size() != count) {
             CommandFailure refusal = request.refused(answer);
-            // Only 422 is the answer to all tries with this number. Any other refusal says nothing of the earlier ones.
+            // Only 422 applies to all attempts with this number. Any other error says nothing about earlier attempts.
             if (KEY_REUSED.equals(answer.problem())) {
                 throw refusal.inDoubt(false).ofContent();
             }
@@ -98,7 +102,10 @@ public final class BatchSender {
         return ids;
     }
 
-    /** Whether the queue knows one of these keys. Asks by a batch that is never stored: its last message expires too soon. */
+    /**
+     * Whether the queue knows any of these idempotency keys. Probes with a batch that is never stored, because its last
+     * message would expire before delivery.
+     */
     boolean knowsAny(String... keys) throws InterruptedException {
         var probe = new ArrayList<byte[]>();
         for (String key : keys) {
@@ -110,14 +117,16 @@ public final class BatchSender {
         if (KEY_REUSED.equals(answer.problem())) {
             return true;
         }
-        // Only this refusal comes after a look at the keys. Its type is that of any other wrong request.
+        // Only this rejection comes after the key check. It shares its problem type with every other invalid request.
         if ("malformed".equals(answer.problem()) && answer.detail().contains(" would expire ")) {
             return false;
         }
         throw request.refused(answer);
     }
 
-    /** @param message without a key */
+    /**
+     * @param message a message without a key
+     */
     static byte[] withKey(byte[] message, String key) {
         var out = new ByteArrayOutputStream();
         out.write(message, 0, message.length - 1);

@@ -15,11 +15,11 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Leases messages of one queue, keeps them for as long as they are worked on, and settles them. All of it can be repeated: at
- * worst a message comes again.
+ * Leases messages from one queue, renews the leases during processing, and settles them. Every operation is safe to
+ * retry: at worst a message is redelivered.
  */
 public final class HeldLeases {
-    /** How long others wait for what a command had when it was killed. */
+    /** The default lease, which is how long redelivery takes after a command is killed. */
     public static final Duration USUAL = Duration.ofSeconds(30);
 
     private static final Duration LAST_STEP = Duration.ofSeconds(10);
@@ -35,10 +35,10 @@ public final class HeldLeases {
     private volatile Step step = Step.OTHER;
     private volatile int ending;
 
-    /** Whether an answer was lost in the last {@link #lease}: its messages are leased to nobody. */
+    /** Whether a response was lost in the last {@link #lease}, leaving messages leased that no consumer holds. */
     private boolean lost;
 
-    /** Where the thread that leases is. */
+    /** What the leasing thread is doing. */
     private enum Step {
         WAITS_FOR_SOME,
         SETTLES,
@@ -46,10 +46,10 @@ public final class HeldLeases {
     }
 
     /**
-     * For one thread that leases, and any that settle.
+     * Creates an instance for one leasing thread and any number of settling threads.
      *
-     * @param lease after how long others get a message when this machine dies
-     * @param patience for how long an ack is tried, while no node can take it
+     * @param lease how soon a message is redelivered if this process dies
+     * @param retryTimeout how long an ack is retried while no node is available
      */
     public HeldLeases(ClusterClient client, String queue, Duration lease, Duration patience) {
         this.client = client;
@@ -62,9 +62,9 @@ public final class HeldLeases {
     }
 
     /**
-     * None if none came in time, or after a signal.
+     * Leases messages. Returns none on timeout or after a signal.
      *
-     * @param wait for the first one
+     * @param wait how long to wait for the first message
      */
     public List<Received> lease(int max, Duration wait) throws InterruptedException {
         return lease(client, max, wait);
@@ -93,12 +93,12 @@ public final class HeldLeases {
         }
     }
 
-    /** As {@link #lease} without a wait, but with patience, and it does not pass over the messages of an answer that was lost. */
+    /** Like {@link #lease} without a wait, but retries, and does not skip the messages of a lost response. */
     public List<Received> leaseInOrder(int max) throws InterruptedException {
         List<Received> some = lease(patient, max, Duration.ZERO);
         while (lost) {
             giveBack(some);
-            long end = System.nanoTime() + 2 * lease.toNanos(); // the leases of others may never end
+            long end = System.nanoTime() + 2 * lease.toNanos(); // other consumers' leases may never end
             while (ending == 0 && System.nanoTime() - end < 0 && mayBeLeased()) {
                 TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
             }
@@ -107,12 +107,12 @@ public final class HeldLeases {
         return some;
     }
 
-    /** Also if the token may not look. */
+    /** Whether the queue has leased messages. Also true if the token may not read the queue's stats. */
     private boolean mayBeLeased() throws InterruptedException {
         return patient.get(path).answer().json().path("leased").asLong(1) > 0;
     }
 
-    /** Extends what is held, for as long as this program runs. */
+    /** Renews the held leases for as long as the program runs. */
     private void keep() {
         while (true) {
             try {
@@ -121,18 +121,18 @@ public final class HeldLeases {
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException | Error e) {
-                // Such as a moment without memory. The next try is soon, and the lease is three times as long.
+                // For example, briefly out of memory. The next attempt comes after a third of the lease.
             }
         }
     }
 
     /**
-     * As far as that is possible now. One that is refused does not keep the others from it, as after a restore, when older
-     * receipts are not valid any more.
+     * Extends the leases, best effort. One rejection does not stop the others; after a restore, for example, older
+     * receipts are invalid.
      */
     void extend(List<Received> messages) throws InterruptedException {
-        // A frozen server has to be left while another one can still extend. The only one, such as a proxy, is asked
-        // again.
+        // Fail over from a hung server while there is still time to extend. A single server, such as a proxy, is
+        // retried.
         Duration time = Duration.ofMillis(Math.max(SHORTEST_TRY_MILLIS, lease.toMillis() / 3));
         for (Received each : messages) {
             try {
@@ -140,7 +140,7 @@ public final class HeldLeases {
                         .within(time));
             } catch (CommandFailure e) {
                 if (e.isTemporary()) {
-                    return; // no node serves, and each message would wait for an answer
+                    return; // no node is available, and each message would wait for its own timeout
                 }
             }
         }
@@ -153,9 +153,9 @@ public final class HeldLeases {
     }
 
     /**
-     * From now on a signal ends the command after the step that it is in: {@link #lease} returns nothing more, and others get
-     * at once what is given back. What it cannot end, such as a pipe that nobody reads, ends after some seconds, or by a second
-     * signal.
+     * Makes a signal end the command after its current step: {@link #lease} returns nothing more, and released messages
+     * are redelivered immediately. A step that blocks, such as a write to an unread pipe, is aborted after a few
+     * seconds or by a second signal.
      */
     public void endOnSignal() {
         Signals.hear(signal -> {
@@ -166,7 +166,7 @@ public final class HeldLeases {
                 while (!again && step != Step.WAITS_FOR_SOME && System.nanoTime() - began < LAST_STEP.toNanos()) {
                     TimeUnit.MILLISECONDS.sleep(10);
                 }
-                if (step != Step.SETTLES) { // else it may be done
+                if (step != Step.SETTLES) { // otherwise the settlement may have been applied
                     giveBack(held());
                 }
             } catch (InterruptedException e) {
@@ -176,12 +176,15 @@ public final class HeldLeases {
         });
     }
 
-    /** The exit code after a signal; 0 if there was none. */
+    /** Returns the exit code after a signal, or 0 if there was none. */
     public int ending() {
         return ending;
     }
 
-    /** Others get them at once, if a node answers. Else they get them when the leases end. */
+    /**
+     * Releases the messages for immediate redelivery. If no node responds, they are redelivered when their leases
+     * expire.
+     */
     public void giveBack(List<Received> messages) throws InterruptedException {
         try {
             for (Received each : messages) {
@@ -193,7 +196,7 @@ public final class HeldLeases {
         }
     }
 
-    /** Removes them. Those that others have by now stay. */
+    /** Acks the messages. Those that have been redelivered in the meantime stay in the queue. */
     void ackAll(List<Received> messages) throws InterruptedException {
         ArrayNode receipts = JsonNodeFactory.instance.arrayNode();
         messages.forEach(each -> receipts.add(each.receipt()));
@@ -210,10 +213,10 @@ public final class HeldLeases {
     }
 
     /**
-     * Ends a lease.
+     * Settles a delivery.
      *
-     * @param how the end of the path, with a query
-     * @return false if the message is no longer this one's
+     * @param action the last path segment, with a query
+     * @return false if the lease was lost
      */
     public boolean settle(Received message, String how) throws InterruptedException {
         return settle(message, how, "");

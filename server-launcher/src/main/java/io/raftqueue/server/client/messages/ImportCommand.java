@@ -33,40 +33,45 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Sends what {@code queue export} printed, or any lines of JSON, to a running cluster. */
+/** Sends the output of {@code queue export}, or any JSON lines, to a running cluster. */
 @Command(
         name = "import",
         sortOptions = false,
         customSynopsis = "queue import [--to=QUEUE] [OPTIONS] < lines.json",
-        description =
-                "Send the messages that \"queue export\" printed to their queues, in order; or each line of JSON as a"
-                        + " message to the queue of --to. An import that was interrupted can be repeated with the very same input,"
-                        + " from half a minute after its end until 10 minutes after its start: what is stored is not stored"
-                        + " again.",
+        description = "Import the output of \"queue export\" into the original queues, in order, or send each "
+                + "JSON line as a message to the queue given by --to. An interrupted import can be rerun "
+                + "with identical input without storing duplicates, from 30 seconds after it ended until 10"
+                + " minutes after it started.",
         footer = {
             "",
-            "Messages that a worker had come as ready ones. Dead letters of a queue go to a queue of their own, QUEUE.dead:",
-            "\"queue move QUEUE.dead QUEUE\" lets them be delivered again.",
+            "Leased messages are imported as ready. Dead letters go to a separate queue, QUEUE.dead;",
+            "\"queue move QUEUE.dead QUEUE\" requeues them.",
             "",
-            "Exit codes: 0 when all is stored; 1 when not, and stderr says which lines; 2 for a wrong command line;",
+            "Exit codes: 0 if everything was stored; 1 if not (stderr lists the lines); 2 on a usage " + "error;",
             "129, 130 or 143 after SIGHUP, SIGINT or SIGTERM."
         })
 public final class ImportCommand implements Callable<Integer> {
     private static final String DEAD = ".dead";
     private static final int MOST_TOLD = 20;
-    /** Fewer messages do not ask whether they are known: each has a key of its own. */
+    /** Smaller batches skip the probe for known keys, and give each message its own key. */
     private static final int ENOUGH = 32;
-    /** Longer than keys are known, which may be too many. */
+    /** Longer than the deduplication window, because the key table may be full. */
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(11);
-    /** For room, before a batch goes in halves. Those take a key for each message: so at most 500 a second. */
+    /**
+     * How long to wait for capacity before splitting a batch. Split batches use one key per message, so this limits
+     * keys to 500 per second.
+     */
     private static final Duration BEFORE_HALVES = Duration.ofSeconds(2);
 
-    @Option(names = "--to", paramLabel = "QUEUE", description = "Send all to this queue. Needed for plain JSON.")
+    @Option(
+            names = "--to",
+            paramLabel = "QUEUE",
+            description = "Send all messages to this queue. Required for plain JSON.")
     private @Nullable String to;
 
     @Option(
             names = "--again",
-            description = "Store the messages also if the same input was just imported. They lose their keys.")
+            description = "Store the messages even if the same input was just imported. Drops their idempotency keys.")
     private boolean again;
 
     @Mixin
@@ -77,7 +82,7 @@ public final class ImportCommand implements Callable<Integer> {
 
     private final Map<String, Batch> batches = new LinkedHashMap<>();
     private final Progress progress = new Progress("messages");
-    /** The thread of a signal reads it. */
+    /** Atomic because the signal handler reads it. */
     private final AtomicLong stored = new AtomicLong();
 
     private long held;
@@ -87,12 +92,12 @@ public final class ImportCommand implements Callable<Integer> {
 
     private record Line(long number, boolean dead) {}
 
-    /** What goes to one queue next: all with keys of their own, or none. */
+    /** The next messages for one queue. Either all of them have their own keys, or none. */
     private static final class Batch {
         final BatchSender sender;
         final List<byte[]> messages = new ArrayList<>();
         final List<Line> lines = new ArrayList<>();
-        /** Of all its keyed messages until now. */
+        /** The keys of all keyed messages for this queue so far. */
         final Set<String> keys = new HashSet<>();
 
         final MessageDigest digest;
@@ -110,7 +115,7 @@ public final class ImportCommand implements Callable<Integer> {
     public @Nullable Integer call() throws InterruptedException, IOException {
         ClusterClient client = server.connect().patient(Duration.ofSeconds(30));
         Signals.hear(signal -> {
-            complain("stopped, and up to 1,000 messages that were under way may be stored or not; " + howFar());
+            complain("stopped, and up to 1,000 in-flight messages may or may not be stored; " + howFar());
             Runtime.getRuntime().halt(Signals.exitCode(signal));
         });
         read(System.in, client);
@@ -134,9 +139,12 @@ public final class ImportCommand implements Callable<Integer> {
                 continue;
             }
             try {
-                add(ImportedLine.parse(Payload.withoutMark(line)), lines.number(), client); // of joined files
+                add(
+                        ImportedLine.parse(Payload.withoutMark(line)),
+                        lines.number(),
+                        client); // concatenated files can have a BOM on any line
             } catch (JsonProcessingException e) {
-                refuse(lines.number(), "it is no JSON: " + e.getOriginalMessage());
+                refuse(lines.number(), "it is not valid JSON: " + e.getOriginalMessage());
             }
         }
         for (Batch batch : batches.values()) {
@@ -147,8 +155,8 @@ public final class ImportCommand implements Callable<Integer> {
     private void add(ImportedLine given, long number, ClusterClient client) throws IOException, InterruptedException {
         String queue = to != null ? to : given.queue();
         if (queue == null || (to == null && queue.isEmpty())) {
-            String why = "names no queue: say where it goes by --to=QUEUE";
-            if (batches.isEmpty()) { // a script takes this exit code for a command that did nothing
+            String why = "names no queue: specify one with --to=QUEUE";
+            if (batches.isEmpty()) { // scripts take this exit code to mean that nothing was done
                 throw CommandFailure.usage("line " + number + " " + why);
             }
             refuse(number, "it " + why);
@@ -156,13 +164,13 @@ public final class ImportCommand implements Callable<Integer> {
         }
         boolean wasDead = given.state().equals("dead");
         String target = wasDead ? queue + DEAD : queue;
-        if (!target.equals(to) && !Name.isValid(target)) { // the lines of other queues can go on
-            refuse(number, "no queue can have the name " + Payload.quoted(target));
+        if (!target.equals(to) && !Name.isValid(target)) { // the lines for other queues can still be imported
+            refuse(number, "invalid queue name " + Payload.quoted(target));
             return;
         }
         Batch batch = batches.computeIfAbsent(target, name -> new Batch(new BatchSender(client, name), sha256()));
-        // The same key after its window is that of another message. Both would be one if they came again with it now.
-        // And with --again, the queue would leave out a message whose key it knows.
+        // A key that was reused after its deduplication window belongs to a different message, and importing both with
+        // the key would merge them. With --again, the queue would drop a message whose key it knows.
         ImportedLine line = given.key() == null || (!again && batch.keys.add(given.key())) ? given : given.withoutKey();
         if (batch.keyed != (line.key() != null)) {
             send(batch);
@@ -175,7 +183,7 @@ public final class ImportCommand implements Callable<Integer> {
         held += line.same().length;
         if (batch.messages.size() == BatchSender.MESSAGES || batch.bytes >= BatchSender.BYTES) {
             send(batch);
-        } else if (held >= 4L * BatchSender.BYTES) { // of many queues
+        } else if (held >= 4L * BatchSender.BYTES) { // spread over many queues
             for (Batch each : batches.values()) {
                 send(each);
             }
@@ -198,15 +206,16 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     /**
-     * Leaves out what an earlier run has stored. A key for each message would fill the table of the whole cluster, so a large
-     * batch has one key, on its first message. Only in parts, which may be others in the next run, does each have its own.
+     * Stores a batch, skipping what an earlier run stored. A key per message would fill the cluster-wide table, so a
+     * large batch has one key, on its first message. Each message gets its own key only if the batch is split, because
+     * the next run may split it differently.
      */
     private void storeOnce(Batch batch) throws InterruptedException {
         byte[] digest = batch.digest.digest();
-        batch.digest.update(digest); // so that two equal batches of one input differ
+        batch.digest.update(digest); // so that identical batches in one input get different keys
         String key = "import-" + HexFormat.of().formatHex(digest, 0, 12);
         int size = batch.messages.size();
-        // An earlier run that stored parts may have had its first lines refused.
+        // If an earlier run split the batch, its first lines may have been rejected.
         boolean asWhole = size >= ENOUGH && !knowsAny(batch, key, key + "-0", key + "-1", key + "-" + (size - 1));
         if (asWhole) {
             var marked = new ArrayList<>(batch.messages);
@@ -236,7 +245,7 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    /** In halves, if the queue has no room for all of them, or one is refused. */
+    /** Stores a range, splitting it in half if the queue lacks capacity or a message is rejected. */
     private void store(Batch batch, int from, int end) throws InterruptedException {
         if (!storeWhole(batch, from, batch.messages.subList(from, end), Duration.ZERO)) {
             storeHalves(batch, from, end);
@@ -248,7 +257,7 @@ public final class ImportCommand implements Callable<Integer> {
         store(batch, (from + end) / 2, end);
     }
 
-    /** Returns false if they are several, and none is stored. */
+    /** Returns false if there are several messages and none was stored. */
     private boolean storeWhole(Batch batch, int from, List<byte[]> messages, Duration forRoom)
             throws InterruptedException {
         List<Line> lines = batch.lines.subList(from, from + messages.size());
@@ -260,7 +269,8 @@ public final class ImportCommand implements Callable<Integer> {
             long first = lines.get(0).number();
             if (!e.isOfContent()) {
                 long last = lines.get(lines.size() - 1).number();
-                String doubt = lines.size() + " messages of lines " + first + " to " + last + " may be stored or not: ";
+                String doubt =
+                        lines.size() + " messages of lines " + first + " to " + last + " may or may not be stored: ";
                 throw stopped(e.isInDoubt() ? doubt + why : why);
             }
             if (lines.size() == 1) {
@@ -270,7 +280,7 @@ public final class ImportCommand implements Callable<Integer> {
         }
         for (int i = 0; i < ids.size(); i++) {
             long id = Long.parseLong(ids.get(i));
-            count(lines.get(i), !batch.keyed || id > batch.lastId); // else its key is that of an earlier message
+            count(lines.get(i), !batch.keyed || id > batch.lastId); // otherwise it is a duplicate of an earlier message
             batch.lastId = batch.keyed ? Math.max(batch.lastId, id) : batch.lastId;
         }
         return !ids.isEmpty();
@@ -280,7 +290,7 @@ public final class ImportCommand implements Callable<Integer> {
         T make() throws InterruptedException;
     }
 
-    /** Waits while the cluster has no room for keys, messages or requests. */
+    /** Retries while the cluster has no capacity for keys, messages or requests. */
     private <T> T patiently(Attempt<T> attempt) throws InterruptedException {
         long began = System.nanoTime();
         for (boolean told = false; ; told = true) {
@@ -313,15 +323,15 @@ public final class ImportCommand implements Callable<Integer> {
         return stored + " messages are known to be stored: "
                 + (again
                         ? "a repeated import stores them again"
-                        : "an import of the same input leaves them out within 10 minutes of the start of this one, or"
-                                + " within the deduplicationWindow of their queue");
+                        : "rerunning the import with the same input skips them within 10 minutes of the "
+                                + "start of this run, or within the deduplicationWindow of their queue");
     }
 
     private static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has it", e);
+            throw new IllegalStateException("every JVM supports SHA-256", e);
         }
     }
 
@@ -330,7 +340,7 @@ public final class ImportCommand implements Callable<Integer> {
         if (refused <= MOST_TOLD) {
             complain("line " + line + " was not imported: " + why);
         } else if (refused == MOST_TOLD + 1) {
-            complain("more lines were not imported, which are only counted from here on");
+            complain("more lines were not imported; further ones are only counted");
         }
     }
 

@@ -16,14 +16,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line for {@code queue import}: a message as {@code queue export} writes it, or any other JSON, which is a payload as a
- * whole.
+ * An input line of {@code queue import}: a message from {@code queue export}, or any other JSON, which becomes the
+ * payload.
  *
- * @param queue where it was; null for a plain one
- * @param state of the message; empty for a plain one
- * @param message as an element of {@code {"messages":[…]}}
- * @param same what is the same each time that it is exported
- * @param key of the message, as JSON; null for none
+ * @param queue the original queue; null for plain JSON
+ * @param state the message's state; empty for plain JSON
+ * @param message the element of {@code {"messages":[…]}}
+ * @param stableFields the fields that are identical in every export
+ * @param key the idempotency key as JSON; null for none
  */
 @SuppressWarnings("ArrayRecordComponent")
 record ImportedLine(
@@ -32,15 +32,20 @@ record ImportedLine(
         byte[] message,
         byte[] same,
         @Nullable String key) {
-    /** It would take zeros for UTF-16 or UTF-32, which a node refuses, and in which it counts no bytes. */
+    /**
+     * Charset detection would take NUL bytes for UTF-16 or UTF-32, which a node rejects and for which Jackson reports
+     * no byte offsets.
+     */
     private static final JsonFactory JSON =
             JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
 
-    /** The fields that a node takes. What remains of delay and time to live changes from one export to the next. */
+    /** The fields that are sent unchanged. The remaining delay and TTL change from one export to the next. */
     private static final List<String> SAME =
             List.of("payload", "payloadBase64", "contentType", "key", "group", "headers");
 
-    /** @throws IOException if it is no JSON */
+    /**
+     * @throws IOException if the line is not valid JSON
+     */
     static ImportedLine parse(byte[] line) throws IOException {
         Map<String, byte[]> fields = fields(line);
         String queue = text(fields.get("queue"));
@@ -72,7 +77,10 @@ record ImportedLine(
         return new ImportedLine(queue, state, object(bare), same, null);
     }
 
-    /** Nodes refuse a delay in a group, where it is the pause after a failure, and one that outlasts the message. */
+    /**
+     * Copies the TTL and delay. Nodes reject a delay on a grouped message, where it is a retry backoff, and a delay
+     * that exceeds the TTL.
+     */
     private static void times(Map<String, byte[]> fields, Map<String, byte[]> sent) throws IOException {
         Duration delay = time(fields.get("delay"));
         Duration life = time(fields.get("ttl"));
@@ -117,7 +125,7 @@ record ImportedLine(
         return out.toByteArray();
     }
 
-    /** The fields of an object, byte for byte; empty for any other JSON. */
+    /** Returns the raw bytes of each field of an object; empty for any other JSON. */
     private static Map<String, byte[]> fields(byte[] line) throws IOException {
         var fields = new LinkedHashMap<String, byte[]>();
         try (JsonParser parser = JSON.createParser(line)) {
@@ -136,7 +144,7 @@ record ImportedLine(
                 fields.put(name, Arrays.copyOfRange(line, from, end));
             }
             if (parser.nextToken() != null) {
-                throw new JsonParseException(parser, "there is more behind it");
+                throw new JsonParseException(parser, "unexpected content after the value");
             }
         }
         return fields;

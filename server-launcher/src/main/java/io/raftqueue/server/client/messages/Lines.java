@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Reads lines as bytes, and tells whether the next one is there already. */
+/** Reads lines as bytes, and reports whether more input is available. */
 final class Lines {
     private final InputStream in;
     private final byte[] buffer = new byte[64 << 10];
@@ -18,17 +18,17 @@ final class Lines {
         this.in = in;
     }
 
-    /** Of the line that was read last, from 1 on. */
+    /** Returns the number of the last line read, starting at 1. */
     long number() {
         return number;
     }
 
-    /** Whether something can be read without a wait. */
+    /** Whether input can be read without blocking. */
     boolean hasMore() throws IOException {
         return at < end || in.available() > 0;
     }
 
-    /** The next line without its end; null if there is none. */
+    /** Returns the next line without its terminator, or null at the end of the input. */
     byte @Nullable [] next() throws IOException {
         var line = new ByteArrayOutputStream();
         boolean any = false;

@@ -14,7 +14,7 @@ import java.util.Base64;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What is sent, as one element of {@code {"messages":[…]}}. */
+/** Encodes a message as an element of {@code {"messages":[…]}}. */
 public final class Payload {
     private static final JsonFactory JSON = new JsonFactory();
 
@@ -25,10 +25,11 @@ public final class Payload {
     }
 
     /**
-     * A message with these bytes, which are taken as a node takes a body: without a type as JSON if they are, else as text
-     * if they are UTF-8.
+     * Encodes a message. Without a content type, the body is classified as a node would: as JSON if it parses,
+     * otherwise as text if it is UTF-8.
      *
-     * @param fields already JSON, such as {@code "key"} and {@code "A-1"} in quotes
+     * @param fields further fields, whose values are already JSON, such as {@code "key"} and {@code "A-1"} with its
+     *     quotes
      */
     static byte[] message(byte[] body, @Nullable String contentType, Map<String, String> fields) {
         var out = new ByteArrayOutputStream(body.length + 100);
@@ -62,7 +63,7 @@ public final class Payload {
         return text(bytes) != null;
     }
 
-    /** Null if it is not UTF-8. */
+    /** Decodes the bytes, or returns null if they are not UTF-8. */
     private static @Nullable String text(byte[] bytes) {
         try {
             return StandardCharsets.UTF_8
@@ -75,7 +76,7 @@ public final class Payload {
     }
 
     private static boolean isJson(byte[] bytes) {
-        String text = text(bytes); // from bytes, the parser would read UTF-16 as well, which a node refuses
+        String text = text(bytes); // given bytes, the parser would also accept UTF-16, which a node rejects
         if (text == null) {
             return false;
         }
@@ -91,7 +92,7 @@ public final class Payload {
         }
     }
 
-    /** Without the mark that some editors write before the text. */
+    /** Strips a UTF-8 byte order mark. */
     static byte[] withoutMark(byte[] text) {
         boolean marked = text.length >= 3 && text[0] == (byte) 0xEF && text[1] == (byte) 0xBB && text[2] == (byte) 0xBF;
         return marked ? Arrays.copyOfRange(text, 3, text.length) : text;

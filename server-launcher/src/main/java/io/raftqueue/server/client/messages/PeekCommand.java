@@ -14,22 +14,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Shows messages, and leaves them where they are. */
+/** Shows messages without consuming them. */
 @Command(
         name = "peek",
         sortOptions = false,
         customSynopsis = "queue peek QUEUE [--max=N] [--from=ID] [--state=ready|leased|delayed|dead] [OPTIONS]",
-        description = "Show messages from the head on, and leave them in the queue.",
-        footer = {"", "Exit codes: 0 when there is something; 3 when not; 1 when it fails; 2 for a wrong command line."
-        })
+        description = "Show messages from the head of the queue without consuming them.",
+        footer = {"", "Exit codes: 0 if there are messages; 3 if there are none; 1 on failure; 2 on a usage error."})
 public final class PeekCommand extends OfQueue.Some {
-    @Option(names = "--from", paramLabel = "ID", description = "Begin with this id.")
+    @Option(names = "--from", paramLabel = "ID", description = "Start at this message id.")
     private long from;
 
     @Option(
             names = "--state",
             paramLabel = "STATE",
-            description = "Only those that are ready, leased, delayed or dead. Default: all but the dead ones.")
+            description = "Filter by state: ready, leased, delayed or dead. Default: all except dead.")
     private @Nullable String state;
 
     @Mixin
@@ -46,17 +45,18 @@ public final class PeekCommand extends OfQueue.Some {
                 : CommandFailure.NOTHING;
     }
 
-    /** The dead letters, with what went wrong. */
+    /** Shows the dead letters and their errors. */
     @Command(
             name = "dead",
             sortOptions = false,
             customSynopsis = "queue dead QUEUE [--max=N] [--from=ID] [OPTIONS]",
-            description =
-                    "Show the messages that were set aside, with the reason. \"queue requeue\" lets them be delivered"
-                            + " again.",
-            footer = {"", "Exit codes: 0 when there is one; 3 when not; 1 when it fails; 2 for a wrong command line."})
+            description = "Show dead letters and why they failed. Use \"queue requeue\" to redeliver them.",
+            footer = {
+                "",
+                "Exit codes: 0 if there are dead letters; 3 if there are none; 1 on failure; 2 on a usage " + "error."
+            })
     public static final class Dead extends OfQueue.Some {
-        @Option(names = "--from", paramLabel = "ID", description = "Begin with this id.")
+        @Option(names = "--from", paramLabel = "ID", description = "Start at this message id.")
         private long from;
 
         @Mixin
@@ -74,23 +74,24 @@ public final class PeekCommand extends OfQueue.Some {
         }
     }
 
-    /** The last messages that wait, and then new ones. */
+    /** Shows the newest messages, and optionally follows new ones. */
     @Command(
             name = "tail",
             sortOptions = false,
             customSynopsis = "queue tail QUEUE [--max=N] [--follow] [OPTIONS]",
-            description = "Show the newest messages that still wait, and leave them in the queue.",
+            description = "Show the newest messages in the queue without consuming them.",
             footer = {
                 "",
-                "Exit codes: 0 when there is something; 3 when not; 1 when it fails; 2 for a wrong command line."
+                "Exit codes: 0 if there are messages; 3 if there are none; 1 on failure; 2 on a usage " + "error."
             })
     public static final class Tail extends OfQueue.Some {
         private static final long PAUSE_MILLIS = 500;
-        private static final Duration FOLLOWING = Duration.ofDays(1); // while no node serves
+        private static final Duration FOLLOWING = Duration.ofDays(1); // while no node is available
 
         @Option(
                 names = {"-f", "--follow"},
-                description = "Go on with new ones until Ctrl-C. Those that are received at once may not be seen.")
+                description = "Keep showing new messages until Ctrl-C. Messages that are consumed immediately may be "
+                        + "missed.")
         private boolean follow;
 
         @Mixin
@@ -105,7 +106,7 @@ public final class PeekCommand extends OfQueue.Some {
             checkMax(max, follow ? 0 : 1);
             var browse = new Browse(server.connect(), queue, null);
             Output out = server.output();
-            List<Received> last = browse.last(Math.max(1, max)); // new ones are behind the newest
+            List<Received> last = browse.last(Math.max(1, max)); // at least one, to learn where new messages start
             browse.print(out, max == 0 ? List.of() : last);
             long next = last.isEmpty() ? 1 : Browse.after(last);
             browse.patience(FOLLOWING);
@@ -138,12 +139,12 @@ public final class PeekCommand extends OfQueue.Some {
                     + (state == null ? "" : "state=" + ClusterClient.encoded(state) + "&");
         }
 
-        /** The id from which those behind them begin. */
+        /** Returns the id that follows the last of these messages. */
         static long after(List<Received> some) {
             return Long.parseLong(some.get(some.size() - 1).id()) + 1;
         }
 
-        /** For how long nodes may be away from now on. */
+        /** Sets how long later requests are retried while no node is available. */
         void patience(Duration time) {
             client = client.patient(time);
         }
@@ -157,7 +158,7 @@ public final class PeekCommand extends OfQueue.Some {
             return Received.of(answer);
         }
 
-        /** Whether there were any. */
+        /** Prints up to {@code max} messages. Returns whether there were any. */
         boolean print(Output out, long from, int max) throws InterruptedException {
             checkMax(max, 1);
             long next = Math.max(1, from);
@@ -174,15 +175,15 @@ public final class PeekCommand extends OfQueue.Some {
             return shown > 0;
         }
 
-        /** The last ones: nodes count from the head on, so their place is searched by halving. */
+        /** Returns the newest messages. Nodes only page forward, so the end is found by binary search. */
         List<Received> last(int max) throws InterruptedException {
-            long below = 1; // something may be from there on
+            long below = 1; // there may be messages at or after this id
             long step = 1;
             while (!from(below + step, 1).isEmpty()) {
                 below += step;
                 step *= 2;
             }
-            long above = below + step; // nothing is from there on
+            long above = below + step; // there are no messages at or after this id
             while (above - below > 1) {
                 long middle = below + (above - below) / 2;
                 if (from(middle, 1).isEmpty()) {
@@ -192,7 +193,7 @@ public final class PeekCommand extends OfQueue.Some {
                 }
             }
             List<Received> found = List.of();
-            for (long back = max; ; back *= 2) { // ids of messages that are gone are left out
+            for (long back = max; ; back *= 2) { // removed messages leave gaps in the ids
                 long begin = Math.max(1, above - back);
                 List<Received> some = all(begin, above);
                 found = some.subList(Math.max(0, some.size() - max), some.size());

@@ -14,25 +14,24 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Prints messages, and then removes them: a message that nobody could read stays. */
+/** Prints messages and then acks them, so that a message that could not be printed stays in the queue. */
 @Command(
         name = "receive",
         sortOptions = false,
         customSynopsis = "queue receive QUEUE [--max=N] [--wait=TIME] [OPTIONS]",
-        description =
-                "Print messages and remove them. Each is removed when it was written, so a pipe that closes loses none."
-                        + " To work on messages, use \"queue work\".",
-        footer = {
-            "",
-            "Exit codes: 0 when something came; 3 when nothing did; 1 when it fails; 2 for a wrong command line."
-        })
+        description = "Receive and print messages. Each is removed only after it is written, so a closed pipe "
+                + "loses none. To process messages, use \"queue work\".",
+        footer = {"", "Exit codes: 0 if a message was received; 3 if none was; 1 on failure; 2 on a usage error."})
 public final class ReceiveCommand extends OfQueue.Some {
     private static final int AT_ONCE = 100;
 
-    @Option(names = "--wait", paramLabel = "TIME", description = "How long to wait for one, up to 10m. Default: 0.")
+    @Option(
+            names = "--wait",
+            paramLabel = "TIME",
+            description = "How long to wait for a message, up to 10m. Default: 0.")
     private String wait = "0";
 
-    @Option(names = "--body", description = "Print only the body of each message, and a line end.")
+    @Option(names = "--body", description = "Print only each message's body, followed by a newline.")
     private boolean bodyOnly;
 
     @Mixin
@@ -49,7 +48,7 @@ public final class ReceiveCommand extends OfQueue.Some {
         var leases = new HeldLeases(server.connect(), queue, HeldLeases.USUAL, Duration.ofSeconds(30));
         leases.endOnSignal();
         Output out = server.output();
-        // Who reads a pipe may go after any message, and then the next one has to stay.
+        // The reader of a pipe may exit after any message, and the next one must then stay in the queue.
         int step = Output.isFollowed() ? 1 : AT_ONCE;
         int received = 0;
         while (received < max) {
@@ -64,7 +63,7 @@ public final class ReceiveCommand extends OfQueue.Some {
         return leases.ending() != 0 ? leases.ending() : received == 0 ? CommandFailure.NOTHING : 0;
     }
 
-    /** Removes those that were printed, also if a disk is full before the last one. */
+    /** Prints the messages and acks the printed ones, even if the disk fills up before the last one. */
     private void print(HeldLeases leases, Output out, List<Received> some, boolean first) throws InterruptedException {
         List<String> table = bodyOnly || out.isJson() ? List.of() : table(some, first);
         int printed = 0;
@@ -89,11 +88,11 @@ public final class ReceiveCommand extends OfQueue.Some {
         try {
             leases.ackAll(printed);
         } catch (CommandFailure e) {
-            throw CommandFailure.runtime("what was printed last may be delivered again: " + CommandFailure.oneLine(e));
+            throw CommandFailure.runtime("the last printed messages may be redelivered: " + CommandFailure.oneLine(e));
         }
     }
 
-    /** One string for each, the first with the head of the table. */
+    /** Returns one string per message; the first includes the table header. */
     private static List<String> table(List<Received> some, boolean first) {
         var rows = new ArrayList<List<String>>();
         rows.add(List.of("ID", "AGE", "BODY"));

@@ -21,18 +21,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message as a node shows it. Its payload stays as it came, character by character: a parser would round its numbers.
+ * A message as returned by a node. The payload is kept verbatim, because parsing would round its numbers.
  *
- * @param fields all but the payload
- * @param payload JSON; null if {@code payloadBase64} has all of it
- * @param whole the JSON of the message
+ * @param fields all fields except the payload
+ * @param payload the payload as JSON; null if it is only in {@code payloadBase64}
+ * @param json the JSON of the whole message
  */
 public record Received(JsonNode fields, @Nullable String payload, String whole) {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final JsonFactory JSON = MAPPER.getFactory();
     private static final int LONGEST_SHOWN = 120;
 
-    /** The messages of an answer; none if it has no body. */
+    /** Returns the messages of a response; empty if it has no body. */
     static List<Received> of(NodeClient.Answer answer) {
         var all = new ArrayList<Received>();
         String body = answer.body();
@@ -45,8 +45,8 @@ public record Received(JsonNode fields, @Nullable String payload, String whole) 
             }
             return all;
         } catch (IOException e) {
-            throw CommandFailure.runtime("an answer has no messages that can be read (" + CommandFailure.oneLine(e)
-                    + "): use the same release here as on the nodes");
+            throw CommandFailure.runtime("cannot parse the messages in a response (" + CommandFailure.oneLine(e)
+                    + "): use the same release as the nodes");
         }
     }
 
@@ -105,7 +105,7 @@ public record Received(JsonNode fields, @Nullable String payload, String whole) 
         return fields.path("payloadBase64").isMissingNode() && MediaTypes.isJson(contentType());
     }
 
-    /** The body as it was sent, but for white space in JSON. */
+    /** Returns the body as it was sent, except for whitespace in JSON. */
     public byte[] bytes() {
         if (fields.has("payloadBase64")) {
             return Base64.getDecoder().decode(text("payloadBase64"));
@@ -121,12 +121,12 @@ public record Received(JsonNode fields, @Nullable String payload, String whole) 
         }
     }
 
-    /** The line of JSON for a program. The receipt is of use to nobody when the message is acknowledged. */
+    /** Returns the JSON line to print. Omits the receipt, which is useless after the ack. */
     String line() {
         return whole.replace(",\"receipt\":\"" + receipt() + "\"", "");
     }
 
-    /** For a terminal, which obeys some characters. */
+    /** Returns the body for display on a terminal, with control characters escaped. */
     String shown(boolean inFull) {
         String text = payload == null
                 ? "(" + bytes().length + " bytes of " + contentType() + ")"
@@ -149,7 +149,7 @@ public record Received(JsonNode fields, @Nullable String payload, String whole) 
         return shown.toString();
     }
 
-    /** How long ago a time of this message was, such as {@code 5m}. */
+    /** Returns the time elapsed since a timestamp field, such as {@code 5m}. */
     String ago(String field) {
         String time = text(field);
         return time.isEmpty()

@@ -33,42 +33,51 @@ import picocli.CommandLine.Spec;
         name = "send",
         sortOptions = false,
         customSynopsis = {"queue send QUEUE MESSAGE [OPTIONS]", "       queue send QUEUE [OPTIONS] < lines.txt"},
-        description =
-                "Send a message, or each line of stdin as one. A message is JSON if it can be, else text. It is stored"
-                        + " once, also if a node fails meanwhile.",
-        footer = {"", "Exit codes: 0 when all is stored; 1 when not; 2 for a wrong command line."})
+        description = "Send a message, or each line of stdin as a message. Valid JSON is sent as JSON, anything"
+                + " else as text. Each message is stored once, even during a failover.",
+        footer = {"", "Exit codes: 0 if everything was stored; 1 if not; 2 on a usage error."})
 public final class SendCommand implements Callable<Integer> {
-    @Parameters(index = "0", paramLabel = "QUEUE", description = "The first send makes it.")
+    @Parameters(index = "0", paramLabel = "QUEUE", description = "Queue name. The first send creates the queue.")
     private String queue = "";
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "MESSAGE", description = "Without it, stdin is read.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "MESSAGE", description = "Message body. Default: read stdin.")
     private @Nullable String message;
 
     @Option(
             names = "--key",
             paramLabel = "KEY",
-            description = "Store it once, however often it is sent with this key. Lines get KEY-1, KEY-2, ...")
+            description = "Idempotency key: repeated sends with this key are stored once. Lines of stdin get KEY-1, "
+                    + "KEY-2, ...")
     private @Nullable String key;
 
-    @Option(names = "--group", paramLabel = "NAME", description = "Messages of one group are handled one at a time.")
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            description = "Message group. Messages in a group are processed one at a time.")
     private @Nullable String group;
 
-    @Option(names = "--delay", paramLabel = "TIME", description = "Deliver it later, such as in 5m.")
+    @Option(names = "--delay", paramLabel = "TIME", description = "Delay delivery by this duration, such as 5m.")
     private @Nullable String delay;
 
-    @Option(names = "--ttl", paramLabel = "TIME", description = "Drop it if nobody received it after this time.")
+    @Option(
+            names = "--ttl",
+            paramLabel = "TIME",
+            description = "Time to live: drop the message if it is not received within this duration.")
     private @Nullable String ttl;
 
-    @Option(names = "--header", paramLabel = "NAME=VALUE", description = "Can be repeated.")
+    @Option(names = "--header", paramLabel = "NAME=VALUE", description = "Message header. Can be repeated.")
     private Map<String, String> headers = new LinkedHashMap<>();
 
-    @Option(names = "--content-type", paramLabel = "TYPE", description = "Such as text/csv. Else it is guessed.")
+    @Option(
+            names = "--content-type",
+            paramLabel = "TYPE",
+            description = "Content type, such as text/csv. Default: detected from the body.")
     private @Nullable String contentType;
 
-    @Option(names = "--whole", description = "stdin is one message, with all its lines.")
+    @Option(names = "--whole", description = "Send all of stdin as one message.")
     private boolean whole;
 
-    @Option(names = "--skip", paramLabel = "N", description = "Leave out the first N lines, which were sent before.")
+    @Option(names = "--skip", paramLabel = "N", description = "Skip the first N lines, to resume an interrupted send.")
     private long skip;
 
     @Mixin
@@ -90,24 +99,26 @@ public final class SendCommand implements Callable<Integer> {
 
     @Override
     public @Nullable Integer call() throws InterruptedException, IOException {
-        if ("".equals(key)) { // lines would have the keys of each other run with this mistake
-            throw CommandFailure.usage("--key is empty: write it, or set the variable that it comes from");
+        if ("".equals(key)) { // the lines would share their keys with every other run that has this mistake
+            throw CommandFailure.usage("--key is empty: specify it, or set the variable that it comes from");
         }
         if (skip < 0) {
-            throw CommandFailure.usage("--skip=" + skip + " is no number of lines: write 0 or more");
+            throw CommandFailure.usage("--skip=" + skip + " is not a valid line count: use 0 or more");
         }
         Map<String, String> fields = fields();
-        message = "-".equals(message) ? null : message; // as many programs call stdin
+        message = "-".equals(message) ? null : message; // the conventional name for stdin
         var batches = new BatchSender(server.connect().patient(Duration.ofSeconds(30)), queue);
         if (message != null && !whole) {
             byte[] body = message.getBytes(StandardCharsets.UTF_8);
             if (message.indexOf('\uFFFD') >= 0) {
-                throw CommandFailure.usage("the message has characters that Java cannot read in this locale: set"
-                        + " LC_ALL=C.UTF-8, or send it by stdin, as in printf %s ... | queue send " + queue);
+                throw CommandFailure.usage(
+                        "the message has characters that Java cannot read in this locale: set LC_ALL=C.UTF-8, or "
+                                + "send it on stdin, as in printf %s ... | queue send " + queue);
             }
             one(batches, body, fields);
         } else if (message != null) {
-            throw CommandFailure.usage("--whole reads the message from stdin: leave " + message + " or --whole out");
+            throw CommandFailure.usage(
+                    "--whole reads the message from stdin: remove either " + message + " or --whole");
         } else if (whole) {
             one(batches, System.in.readAllBytes(), fields);
         } else {
@@ -126,8 +137,10 @@ public final class SendCommand implements Callable<Integer> {
         } catch (CommandFailure e) {
             throw !e.isInDoubt()
                     ? e
-                    : CommandFailure.runtime("the message may be stored or not: " + CommandFailure.oneLine(e) + "; "
-                            + (key == null ? "look before you send it again" : "send it again with the same key"));
+                    : CommandFailure.runtime("the message may or may not be stored: " + CommandFailure.oneLine(e) + "; "
+                            + (key == null
+                                    ? "check the queue before you send it again"
+                                    : "send it again with the same key"));
         }
         Output out = server.output();
         out.done(out.isJson() ? "{\"id\":\"" + ids.get(0) + "\"}" : ids.get(0));
@@ -155,22 +168,23 @@ public final class SendCommand implements Callable<Integer> {
         }
     }
 
-    /** Sends what is there, so that a slow source such as {@code tail -f} does not wait for a full batch. */
+    /**
+     * Sends whatever input is available, so that a slow source such as {@code tail -f} does not wait for a full batch.
+     */
     void lines(BatchSender batches, InputStream in, Map<String, String> fields)
             throws IOException, InterruptedException {
         if (Output.isTerminal(0)) {
-            complain("each line is a message; Ctrl-D ends");
+            complain("each line is a message; press Ctrl-D to finish");
         }
         var lines = new Lines(in);
         throughLine = skip;
         Signals.hear(signal -> {
             if (signals.incrementAndGet() > 1) {
-                complain(
-                        "stopped within a batch: " + howFar() + ", but up to 1,000 lines behind it may be stored, too");
+                complain("stopped during a batch: " + howFar() + ", but up to 1,000 further lines may also be stored");
                 Runtime.getRuntime().halt(CommandFailure.RUNTIME);
             }
-            synchronized (batchUnderWay) { // what is under way is stored first, so the number is right
-                if (!failed) { // else the command ends anyway, and says whether that batch is in doubt
+            synchronized (batchUnderWay) { // wait for the batch in flight, so that the reported line is accurate
+                if (!failed) { // otherwise the command is exiting anyway, and reports whether that batch may be stored
                     stop();
                 }
             }
@@ -197,7 +211,7 @@ public final class SendCommand implements Callable<Integer> {
                     byte[] encoded = Payload.message(line, contentType, own);
                     batch.add(encoded);
                     numbers.add(lines.number());
-                    bytes += encoded.length; // each has all the headers
+                    bytes += encoded.length; // includes the headers, which every message carries
                 }
             }
             try {
@@ -213,7 +227,7 @@ public final class SendCommand implements Callable<Integer> {
         out.done(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
     }
 
-    /** In halves if the queue has no room for all of them: only a single line waits for room. */
+    /** Stores a batch, splitting it in half if the queue lacks capacity. Only a single line waits for capacity. */
     private void store(BatchSender batches, List<byte[]> batch, List<Long> lines) throws InterruptedException {
         int size = batch.size();
         if (size > 0 && !storeWhole(batches, batch, lines.get(size - 1))) {
@@ -224,7 +238,7 @@ public final class SendCommand implements Callable<Integer> {
 
     private boolean storeWhole(BatchSender batches, List<byte[]> batch, long lastLine) throws InterruptedException {
         synchronized (batchUnderWay) {
-            if (signals.get() > 0) { // the lock is not fair: the thread of the signal may wait for many batches
+            if (signals.get() > 0) { // the lock is unfair, so the signal handler could wait for many batches
                 stop();
             }
             try {
@@ -252,15 +266,15 @@ public final class SendCommand implements Callable<Integer> {
         if (!cause.isInDoubt()) {
             return CommandFailure.runtime(these + " were not sent: " + why + howFar());
         }
-        return CommandFailure.runtime(these + " may be stored or not: " + why
+        return CommandFailure.runtime(these + " may or may not be stored: " + why
                 + (throughLine == 0 ? "send them again" : howFar())
-                + (key == null ? ", if a look at the queue shows that they are not there" : ", with the same key"));
+                + (key == null ? " if they are not in the queue" : ", with the same key"));
     }
 
     private String howFar() {
         return throughLine == 0
                 ? "nothing was sent"
-                : "all up to line " + throughLine + " is stored, so go on with --skip=" + throughLine;
+                : "everything up to line " + throughLine + " is stored, so resume with --skip=" + throughLine;
     }
 
     private void complain(String line) {

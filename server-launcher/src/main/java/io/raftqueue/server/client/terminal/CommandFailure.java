@@ -3,16 +3,19 @@ package io.raftqueue.server.client.terminal;
 import io.raftqueue.internal.text.Causes;
 import java.util.List;
 
-/** Ends the command with an exit code and one line on stderr: what happened, why, what to do. */
+/** Ends the command with an exit code and one line on stderr that gives the cause and the remedy. */
 public final class CommandFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** The command line is wrong. The usage text follows the message. */
+    /** The exit code for a usage error. The usage help follows the message. */
     public static final int USAGE = 2;
 
     public static final int RUNTIME = 1;
 
-    /** There is nothing: no message, no such queue. So a loop can tell it from a failure. */
+    /**
+     * The exit code for an empty result, such as no message or no such queue, so that a script can tell it from a
+     * failure.
+     */
     public static final int NOTHING = 3;
 
     private final int exitCode;
@@ -32,9 +35,9 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /**
-     * The usage text follows the message.
+     * Returns a usage error. The usage help follows the message.
      *
-     * @param cure lines to type, which come after the usage text, where they are seen
+     * @param remedy commands to run, printed after the usage help so that they stay visible
      */
     public static CommandFailure usage(String message, List<String> cure) {
         return new CommandFailure(USAGE, message, String.join("\n", cure));
@@ -44,14 +47,14 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(RUNTIME, message, "");
     }
 
-    /** It may pass by itself, so whoever has time tries again. */
+    /** Returns a transient failure, which the caller may retry. */
     public static CommandFailure temporary(String message) {
         CommandFailure failure = runtime(message);
         failure.temporary = true;
         return failure;
     }
 
-    /** The same, because of what was sent: another message may be taken. */
+    /** Marks the failure as caused by the message content: other messages may still be accepted. */
     public CommandFailure ofContent() {
         ofContent = true;
         return this;
@@ -61,7 +64,7 @@ public final class CommandFailure extends RuntimeException {
         return ofContent;
     }
 
-    /** The same, and whether what it was about may have been done. */
+    /** Records whether the failed operation may have been applied. */
     public CommandFailure inDoubt(boolean mayBeDone) {
         inDoubt = mayBeDone;
         return this;
@@ -75,17 +78,17 @@ public final class CommandFailure extends RuntimeException {
         return temporary;
     }
 
-    /** There is nothing of what was asked for. */
+    /** Returns a failure for an empty result. */
     public static CommandFailure nothing(String message) {
         return new CommandFailure(NOTHING, message, "");
     }
 
-    /** Ends the command at once, without a message, as if it had done all. */
+    /** Ends the command immediately and silently, with exit code 0. */
     public static CommandFailure quiet() {
         return new CommandFailure(0, "", "");
     }
 
-    /** Lines to type; empty for none. */
+    /** Returns the commands to run; empty if there are none. */
     public String cure() {
         return cure;
     }
@@ -94,7 +97,7 @@ public final class CommandFailure extends RuntimeException {
         return exitCode;
     }
 
-    /** The message of the innermost cause, on one line. */
+    /** Returns the message of the root cause, on one line. */
     public static String oneLine(Throwable failure) {
         return Causes.oneLine(failure);
     }

@@ -8,12 +8,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Prints what a shell needs to complete the commands. */
+/** Prints a shell completion script. */
 @Command(
         name = "completion",
         customSynopsis = "queue completion",
-        description = "Print a script that lets bash and zsh complete commands and options with the Tab key.",
-        footer = {"", "Put this line into ~/.bashrc or ~/.zshrc:", "  source <(queue completion)"})
+        description = "Print a tab completion script for bash and zsh.",
+        footer = {"", "Add this line to ~/.bashrc or ~/.zshrc:", "  source <(queue completion)"})
 public final class CompletionCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;

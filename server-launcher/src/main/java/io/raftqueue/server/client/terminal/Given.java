@@ -10,13 +10,13 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A value, and the flag or variable that has it, for error messages. */
+/** A value and the flag or variable that it came from, for error messages. */
 public record Given<T>(String source, T value) {
     private static final String ENVIRONMENT = "RAFTQUEUE_";
 
     /**
-     * The value of the flag, or else of the variable, or else the default. An empty flag counts as missing. Blanks around
-     * it are left out: a file with Windows line ends leaves one at the end of each.
+     * Returns the value of the flag, or else of the variable, or else the default. An empty flag counts as missing.
+     * Surrounding whitespace is stripped, because files with Windows line endings leave a carriage return.
      */
     public static Given<String> text(
             String name, @Nullable String flag, Map<String, String> environment, String otherwise) {
@@ -34,15 +34,15 @@ public record Given<T>(String source, T value) {
         return value.isEmpty() ? new Given<>("-" + name, otherwise) : new Given<>(variable(name), value);
     }
 
-    /** The variable that can have the value of a flag. */
+    /** Returns the name of the environment variable for a flag. */
     public static String variable(String name) {
         return ENVIRONMENT + name.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
     /**
-     * Reads an address.
+     * Parses an address.
      *
-     * @param source the flag or variable that has the address, for error messages
+     * @param source the flag or variable that the address came from, for error messages
      * @throws CommandFailure (exit code 1) if it is malformed
      */
     public static HostPort address(String source, String text, Use use) {
@@ -54,34 +54,34 @@ public record Given<T>(String source, T value) {
     }
 
     /**
-     * Reads the time of a flag.
+     * Parses the duration of a flag.
      *
-     * @throws CommandFailure (exit code 2) if it is malformed, or not in this range
+     * @throws CommandFailure (exit code 2) if it is malformed or out of range
      */
     public static Duration time(String flag, String text, Duration least, Duration most) {
         Duration time = TimeText.parse(text);
         if (time == null) {
-            throw CommandFailure.usage(
-                    flag + "=" + text + " is no time: write a number and a unit (ms, s, m, h, d), such as 30s");
+            throw CommandFailure.usage(flag + "=" + text
+                    + " is not a valid duration: use a number and a unit (ms, s, m, h, d), such as 30s");
         } else if (time.compareTo(least) < 0) {
-            throw CommandFailure.usage(flag + "=" + text + " is too short: write " + TimeText.of(least) + " or more");
+            throw CommandFailure.usage(flag + "=" + text + " is too short: use " + TimeText.of(least) + " or more");
         } else if (time.compareTo(most) > 0) {
-            throw CommandFailure.usage(flag + "=" + text + " is too long: write " + TimeText.of(most) + " or less");
+            throw CommandFailure.usage(flag + "=" + text + " is too long: use " + TimeText.of(most) + " or less");
         }
         return time;
     }
 
-    /** A file that the user named; null if he named none. */
+    /** Returns the path that the user specified, or null if there is none. */
     public static @Nullable Path file(Given<String> given) {
         try {
             return given.value().isEmpty() ? null : Path.of(atHome(given.value()));
         } catch (InvalidPathException e) {
-            throw CommandFailure.runtime(given.source() + "=" + given.value() + " cannot be a file (" + e.getReason()
-                    + "): give another path");
+            throw CommandFailure.runtime(given.source() + "=" + given.value() + " is not a valid path (" + e.getReason()
+                    + "): use another file");
         }
     }
 
-    /** The shell leaves {@code -dir=~/queue} as it is. */
+    /** Expands a leading tilde, which the shell does not do in {@code -dir=~/queue}. */
     public static String atHome(String path) {
         return path.startsWith("~/") ? System.getProperty("user.home") + path.substring(1) : path;
     }

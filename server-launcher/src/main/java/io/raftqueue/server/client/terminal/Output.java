@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Prints results: tables for people on a terminal, a line of JSON for each thing otherwise. When whoever reads them has seen
- * enough, as {@code head} has, the command ends without a word.
+ * Prints results as tables on a terminal and as JSON lines otherwise. If the reader closes the pipe, as {@code head}
+ * does, the command ends silently.
  */
 public final class Output {
     private static final int TYPE = 0xF000;
@@ -35,13 +35,15 @@ public final class Output {
     /**
      * Returns the output of a command.
      *
-     * @param json null to print it unless stdout is a terminal
+     * @param json null to print JSON unless stdout is a terminal
      */
     public static Output of(CommandLine command, @Nullable Boolean json) {
         return new Output(command.getOut(), json == null ? !isTerminal(1) : json);
     }
 
-    /** stdout in UTF-8, whatever the locale: a message may have any character, and cron has no locale. */
+    /**
+     * Returns stdout in UTF-8 regardless of the locale: a message may contain any character, and cron sets no locale.
+     */
     public static PrintWriter stdout() {
         var bytes = new FileOutputStream(FileDescriptor.out);
         return new PrintWriter(new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8)), true);
@@ -77,12 +79,12 @@ public final class Output {
         }
     }
 
-    /** Whether lines of JSON are wanted, and no table. */
+    /** Whether the output format is JSON lines rather than tables. */
     public boolean isJson() {
         return json;
     }
 
-    /** Prints the table, unless JSON is wanted. */
+    /** Prints the table, unless the format is JSON. */
     public void table(List<String> head, List<List<String>> rows) {
         if (!json) {
             var all = new ArrayList<List<String>>();
@@ -93,21 +95,21 @@ public final class Output {
         }
     }
 
-    /** Prints the line, if JSON is wanted. */
+    /** Prints the line if the format is JSON. */
     public void json(JsonNode line) {
         if (json) {
             line(line.toString());
         }
     }
 
-    /** Prints lines in any case, all at once. */
+    /** Prints lines in either format, with a single flush. */
     public void lines(List<String> lines) {
         if (!lines.isEmpty()) {
             line(String.join(System.lineSeparator(), lines));
         }
     }
 
-    /** Prints a body and the end of a line. */
+    /** Prints a message body and a newline. */
     public void bytes(byte[] body) {
         String text = new String(body, StandardCharsets.UTF_8);
         if (text.indexOf('\uFFFD') < 0) {
@@ -123,27 +125,30 @@ public final class Output {
         line("");
     }
 
-    /** Prints a line in any case. */
+    /** Prints a line in either format. */
     public void line(String line) {
         out.println(line);
         flush();
     }
 
-    /** Prints what was done. A program that got an exit code of failure for it would do it twice. */
+    /**
+     * Prints the result of a completed operation. Never fails the command, because a script would then repeat the
+     * operation.
+     */
     public void done(String line) {
         try {
             line(line);
         } catch (CommandFailure e) {
             if (e.exitCode() != 0) {
-                System.err.println("it is done, but " + CommandFailure.oneLine(e) + ": " + line);
+                System.err.println("the operation succeeded, but " + CommandFailure.oneLine(e) + ": " + line);
             }
         }
     }
 
     /**
-     * Returns when whoever reads has it, or a pipe has.
+     * Flushes to the reader or the pipe buffer.
      *
-     * @throws CommandFailure if nobody reads any more, which is no error, or if it cannot be written
+     * @throws CommandFailure with exit code 0 if the reader closed the pipe, or 1 if the write failed
      */
     private void flush() {
         if (out.checkError()) {
@@ -154,10 +159,10 @@ public final class Output {
     private static CommandFailure unwritten() {
         return isFollowed()
                 ? CommandFailure.quiet()
-                : CommandFailure.runtime("stdout cannot be written: make room on its disk, or write to another place");
+                : CommandFailure.runtime("stdout cannot be written: free up disk space, or redirect it elsewhere");
     }
 
-    /** Whether another program reads stdout, and may end at any time. */
+    /** Whether stdout is a pipe or socket, whose reader may exit at any time. */
     public static boolean isFollowed() {
         try {
             int type = (Integer) Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") & TYPE;
@@ -167,7 +172,7 @@ public final class Output {
         }
     }
 
-    /** About how long that is: one unit is enough. */
+    /** Formats an approximate duration with a single unit. */
     public static String about(long millis) {
         long[] units = {86_400_000, 3_600_000, 60_000, 1_000};
         String names = "dhms";
@@ -183,7 +188,7 @@ public final class Output {
         return text == null || text.isEmpty() ? "-" : text;
     }
 
-    /** Lines with columns as wide as their widest cell. */
+    /** Formats rows as lines, with each column as wide as its widest cell. */
     public static List<String> table(List<List<String>> rows) {
         int[] widths = new int[rows.get(0).size()];
         for (List<String> row : rows) {

@@ -2,7 +2,7 @@ package io.raftqueue.server.client.terminal;
 
 import java.util.Locale;
 
-/** Says on a terminal how far something is, a few times a second. Says nothing elsewhere. */
+/** Shows progress on stderr a few times per second, if stderr is a terminal. */
 public final class Progress {
     private static final long PAUSE_NANOS = 200_000_000;
 
@@ -12,12 +12,12 @@ public final class Progress {
     private long last = began;
     private boolean any;
 
-    /** Begins to count the time. */
+    /** Starts the timer. */
     public Progress(String what) {
         this.what = what;
     }
 
-    /** How many are done by now. */
+    /** Reports the number of items completed so far. */
     public void at(long count) {
         long now = System.nanoTime();
         if (shown && now - last > PAUSE_NANOS) {
@@ -29,7 +29,7 @@ public final class Progress {
         }
     }
 
-    /** Removes the line. */
+    /** Clears the progress line. */
     public void end() {
         if (any) {
             System.err.print("\r\u001b[K");

@@ -7,21 +7,21 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Asks before something cannot be undone, as a picocli mixin. */
+/** A picocli mixin that asks for confirmation before an irreversible operation. */
 public final class Question {
     @Option(
             names = {"-y", "--yes"},
-            description = "Do not ask. Needed where nobody can answer, as in a script.")
+            description = "Skip the confirmation prompt. Required without a terminal, as in scripts.")
     private boolean yes;
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
     /**
-     * Returns if the answer is yes.
+     * Returns normally if the user confirms.
      *
-     * @param question a whole one
-     * @throws CommandFailure if the answer is no, or nobody can answer
+     * @param question the complete prompt
+     * @throws CommandFailure if the user declines, or there is no terminal
      */
     public void ask(String question) {
         if (yes) {
@@ -29,7 +29,7 @@ public final class Question {
         }
         Console console = Output.isTerminal(0) && Output.isTerminal(1) ? System.console() : null;
         if (console == null) {
-            throw CommandFailure.usage(question + " nobody can answer here: add --yes");
+            throw CommandFailure.usage(question + " cannot prompt without a terminal: add --yes");
         }
         Objects.requireNonNull(command).commandLine().getErr().flush();
         String answer = console.readLine("%s [y/N] ", question);

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Hears Ctrl-C, SIGTERM and a terminal that closes, each time anew. A shutdown hook hears only the first. The class of the JDK
- * for it has no public name, so it is called by reflection, as JLine does. Where that fails, signals end the program.
+ * Handles every SIGINT, SIGTERM and SIGHUP, whereas a shutdown hook sees only the first. The JDK's signal class is not
+ * public API, so it is called by reflection, as JLine does. If that fails, signals terminate the program.
  */
 public final class Signals {
     private static final List<String> NAMES = List.of("INT", "TERM", "HUP");
 
     private Signals() {}
 
-    /** That of a program which such a signal ended. */
+    /** Returns the exit code of a process that the signal terminated. */
     public static int exitCode(String signal) {
         return 128
                 + switch (signal) {
@@ -27,7 +27,7 @@ public final class Signals {
     /**
      * Installs a handler for the signals.
      *
-     * @param heard gets the name of the signal, on a thread of its own
+     * @param listener receives the signal name, on a separate thread
      */
     public static void hear(Consumer<String> heard) {
         try {
@@ -50,12 +50,12 @@ public final class Signals {
                         null,
                         given,
                         Proxy.newProxyInstance(Signals.class.getClassLoader(), new Class<?>[] {handler}, each));
-                if (before == ignored) { // as nohup does, and a shell for what runs in the background
+                if (before == ignored) { // keep ignoring it, as set up by nohup or by a shell for background jobs
                     handle.invoke(null, given, ignored);
                 }
             }
         } catch (ReflectiveOperationException e) {
-            // They end the program then, and what it leased comes again when the leases end.
+            // Signals then terminate the program, and its messages are redelivered when their leases expire.
         }
     }
 }

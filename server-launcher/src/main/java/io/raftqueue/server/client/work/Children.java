@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that end with this program, however it ends. Each runs in a session of its own, so that Ctrl-C and a terminal that
- * closes do not reach it, and all that it started can be ended together.
+ * Child processes that terminate with this program, however it exits. Each runs in its own session, so that SIGINT and
+ * SIGHUP from the terminal do not reach it, and its whole process group can be signalled.
  *
- * <p>After kill -9 nothing of this program runs any more. So a small shell beside it knows the commands, and ends them when
- * the pipe from here closes. Linux can also signal a child whose parent died, but not what that child started.
+ * <p>This program cannot clean up after kill -9, so a small watcher shell tracks the children and terminates them when
+ * its stdin pipe closes. Linux can also signal a child whose parent died, but not that child's descendants.
  */
 final class Children implements AutoCloseable {
     private static final String WATCHER = """
@@ -58,11 +58,11 @@ final class Children implements AutoCloseable {
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
         } catch (IOException e) {
-            return null; // no shell here: then they are ended by this program alone
+            return null; // no shell available: only this program terminates the children
         }
     }
 
-    /** The program that a shell would run; null if there is none. */
+    /** Returns the executable that a shell would run, or null if there is none. */
     static @Nullable Path find(String name) {
         if (name.indexOf('/') >= 0) {
             return runs(Path.of(name)) ? Path.of(name) : null;
@@ -85,19 +85,19 @@ final class Children implements AutoCloseable {
         return whole;
     }
 
-    /** Starts a command that {@link #inOwnSession} made. */
+    /** Starts a command that was wrapped by {@link #inOwnSession}. */
     Process start(ProcessBuilder command) throws IOException {
         Process child = command.start();
         tell("begin", child);
         return child;
     }
 
-    /** It is over, and its number may belong to another process soon. */
+    /** Stops tracking a process that has exited, because its PID may be reused. */
     void ended(Process child) {
         tell("end", child);
     }
 
-    /** Sends a signal to the command and all that it started, unless it has {@link #ended}. */
+    /** Signals the process and its descendants, unless {@link #onExit} was called for it. */
     void signal(Process child, boolean kill) {
         if (watcher == null && kill) {
             child.destroyForcibly();
@@ -118,7 +118,7 @@ final class Children implements AutoCloseable {
             out.write(line.getBytes(StandardCharsets.US_ASCII));
             out.flush();
         } catch (IOException e) {
-            // Somebody killed the watcher. The commands run on, and are ended by this program alone.
+            // The watcher was killed. The children keep running, and only this program terminates them.
             if (what.equals("KILL")) {
                 child.destroyForcibly();
             } else if (what.equals("TERM")) {
@@ -127,14 +127,14 @@ final class Children implements AutoCloseable {
         }
     }
 
-    /** Ends the commands that still run. */
+    /** Terminates the children that are still running. */
     @Override
     public synchronized void close() {
         if (watcher != null) {
             try {
                 watcher.getOutputStream().close();
             } catch (IOException e) {
-                // it is gone
+                // the watcher has already exited
             }
         }
     }

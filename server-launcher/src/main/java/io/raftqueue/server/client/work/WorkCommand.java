@@ -38,46 +38,57 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         customSynopsis = "queue work QUEUE [--parallel=N] [OPTIONS] -- COMMAND [ARGUMENT ...]",
         description = {
-            "Run a command for each message. It gets the body on stdin, and in its environment MESSAGE_ID,"
-                    + " MESSAGE_QUEUE, MESSAGE_DELIVERIES, MESSAGE_KEY, MESSAGE_GROUP, and MESSAGE_HEADER_SOURCE for the"
-                    + " header source.",
+            "Run a command for each message. The body is passed on stdin. The environment has MESSAGE_ID,"
+                    + " MESSAGE_QUEUE, MESSAGE_DELIVERIES, MESSAGE_KEY, MESSAGE_GROUP, and one variable per header,"
+                    + " such as MESSAGE_HEADER_SOURCE.",
             "",
-            "Exit code 0 removes the message, 100 sets it aside for good. After any other it is delivered again, later"
-                    + " each time; \"queue dead\" shows the end of what the command wrote to stderr.",
+            "Exit code 0 acks the message and 100 dead-letters it. Any other exit code redelivers it with"
+                    + " backoff; \"queue dead\" shows the end of the command's stderr.",
             "",
-            "Ctrl-C and SIGTERM let running commands end. A second one stops them, and others get their messages at once."
+            "Ctrl-C or SIGTERM waits for running commands to finish. A second signal stops them and "
+                    + "releases their messages immediately."
         },
-        footer = {"", "Exit codes: 0 after a signal, or --until-empty; 1 when it fails; 2 for a wrong command line."})
+        footer = {"", "Exit codes: 0 after a signal or with --until-empty; 1 on failure; 2 on a usage error."})
 public final class WorkCommand extends OfQueue {
     private static final Duration WAIT = Duration.ofSeconds(2);
     private static final Duration PATIENCE = Duration.ofMinutes(10);
     private static final long PAUSE_MILLIS = 500;
     private static final Duration SHORTEST = Duration.ofSeconds(1);
 
-    /** What the clock can count. */
+    /** The longest duration that fits in a long of nanoseconds. */
     private static final Duration LONGEST_TIMEOUT = Duration.ofDays(NANOSECONDS.toDays(Long.MAX_VALUE));
 
-    /** Some programs pass on a signal that reached this one, too. */
+    /**
+     * Signals this close together count as one: some parent programs forward a signal that this process also received.
+     */
     private static final long ONE_SIGNAL_NANOS = 500_000_000;
 
     private static final Duration UNTIL_KILL = Duration.ofSeconds(5);
 
-    @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", description = "What to run, after --.")
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "COMMAND",
+            description = "The command and its arguments, after --.")
     private List<String> command = List.of();
 
-    @Option(names = "--parallel", paramLabel = "N", description = "How many run at a time. Default: 1.")
+    @Option(names = "--parallel", paramLabel = "N", description = "Number of commands to run concurrently. Default: 1.")
     private int parallel = 1;
 
     @Option(
             names = "--lease",
             paramLabel = "TIME",
-            description = "After how long others get a message when this machine dies. Default: 30s.")
+            description = "Lease duration (visibility timeout): how soon a message is redelivered if this worker dies. "
+                    + "Default: 30s.")
     private String leaseText = "30s";
 
-    @Option(names = "--timeout", paramLabel = "TIME", description = "Stop a command that runs longer. Default: 1h.")
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            description = "Stop a command that runs longer than this. Default: 1h.")
     private String timeoutText = "1h";
 
-    @Option(names = "--until-empty", description = "End when no message is ready.")
+    @Option(names = "--until-empty", description = "Exit when no message is ready.")
     private boolean untilEmpty;
 
     @Mixin
@@ -93,7 +104,7 @@ public final class WorkCommand extends OfQueue {
     });
     private final Set<Working> running = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
-    /** Whether the command could be run for any message yet. */
+    /** Whether the command has been executed successfully at least once, whatever its result. */
     private volatile boolean ran;
 
     @GuardedBy("this")
@@ -107,11 +118,11 @@ public final class WorkCommand extends OfQueue {
         Duration lease = Given.time("--lease", leaseText, TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE);
         Duration timeout = Given.time("--timeout", timeoutText, SHORTEST, LONGEST_TIMEOUT);
         if (parallel < 1) {
-            throw CommandFailure.usage("--parallel=" + parallel + " is no number of commands: write 1 or more");
+            throw CommandFailure.usage("--parallel=" + parallel + " is invalid: use 1 or more");
         }
         if (Children.find(command.get(0)) == null) {
-            throw CommandFailure.runtime("there is no program " + command.get(0)
-                    + " that can be run: correct its name, or make it executable");
+            throw CommandFailure.runtime(
+                    "cannot find executable " + command.get(0) + ": check its name and permissions");
         }
         var leases = new HeldLeases(server.connect(), queue, lease, PATIENCE);
         var free = new Semaphore(parallel);
@@ -139,19 +150,19 @@ public final class WorkCommand extends OfQueue {
         return 0;
     }
 
-    /** Nothing while no node serves: that passes. */
+    /** Leases messages. Returns none while the cluster is temporarily unavailable. */
     private List<Received> lease(HeldLeases leases, int places, boolean atOnce) throws InterruptedException {
         try {
             List<Received> some = leases.lease(Math.min(100, places), atOnce ? Duration.ZERO : WAIT);
             if (trouble != null) {
-                say("goes on");
+                say("resumed");
                 trouble = null;
             }
             return some;
         } catch (CommandFailure e) {
             boolean noQueue = e.exitCode() == CommandFailure.NOTHING;
             if (!noQueue && !e.isTemporary()) {
-                stopping = true; // those that run end first
+                stopping = true; // running commands finish first
                 failure = e;
                 return List.of();
             }
@@ -173,8 +184,7 @@ public final class WorkCommand extends OfQueue {
                             } catch (InterruptedException e) {
                                 Thread.currentThread().interrupt();
                             } catch (CommandFailure e) {
-                                say("message " + message.id() + " may be delivered again: "
-                                        + CommandFailure.oneLine(e));
+                                say("message " + message.id() + " may be redelivered: " + CommandFailure.oneLine(e));
                             } finally {
                                 free.release();
                             }
@@ -198,7 +208,7 @@ public final class WorkCommand extends OfQueue {
             return;
         }
         running.add(working);
-        String late = "ran for longer than " + TimeText.of(timeout);
+        String late = "timed out after " + TimeText.of(timeout);
         Future<?> end = clock.scheduleWithFixedDelay(
                 () -> end(working, children, late, false), timeout.toNanos(), UNTIL_KILL.toNanos(), NANOSECONDS);
         String outcome;
@@ -210,20 +220,20 @@ public final class WorkCommand extends OfQueue {
             children.ended(working.process());
         }
         ran |= working.notRun().isEmpty();
-        if (!ran) { // no message is to blame
+        if (!ran) { // the message is not at fault
             outcome = "release";
             failure = CommandFailure.runtime(command.get(0) + " cannot be run (" + working.notRun()
-                    + "): correct it; its messages were given back");
+                    + "): fix the command; its messages were released");
         }
-        if (!ran || working.isUnheard()) { // else all others would fail, too
+        if (!ran || working.isUnheard()) { // otherwise all other messages would fail too
             stopping = true;
         }
         if (!leases.settle(message, outcome)) {
-            say("message " + message.id() + " was delivered again while the command ran: it may be done twice");
+            say("message " + message.id() + " was redelivered while the command ran: it may be processed twice");
         }
     }
 
-    /** The first time it asks the command to end, and then it ends it. */
+    /** Sends SIGTERM on the first call, and SIGKILL on later calls. */
     private static void end(Working working, Children children, String why, boolean againAtOnce) {
         boolean again = working.isEnded();
         working.ended(why, againAtOnce);
@@ -237,7 +247,7 @@ public final class WorkCommand extends OfQueue {
         lastSignal = now;
         stopping = true;
         if (first && !running.isEmpty()) {
-            say("stopping: waits for " + running.size() + " running; a second signal ends them");
+            say("stopping: waiting for " + running.size() + " running; a second signal stops them");
         } else if (!first && !same) {
             Runnable end = () -> running.forEach(each -> end(each, children, "stopped", true));
             end.run();
@@ -247,7 +257,7 @@ public final class WorkCommand extends OfQueue {
     }
 
     private void giveUp() {
-        say("no node answers: messages that were not given back come again when their leases end");
+        say("no node responds: unreleased messages are redelivered when their leases expire");
         Runtime.getRuntime().halt(CommandFailure.RUNTIME);
     }
 

@@ -16,14 +16,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** A command at work on one message: gets the body on stdin, and all else by its environment. */
+/** A child process that handles one message. It gets the body on stdin and the metadata in its environment. */
 final class Working {
-    /** What a node keeps of an error. */
+    /** The length of an error that a node stores. */
     private static final int ERROR = 1_000;
 
     private static final int REJECTED = 100;
 
-    /** How shells, and those that start commands as they do, say that a program cannot be run, or is not there. */
+    /** The exit codes that shells and similar launchers use for "not executable" and "not found". */
     private static final Set<Integer> NOT_RUN = Set.of(126, 127);
 
     private static final long LAST_WORDS_MILLIS = 500;
@@ -39,7 +39,7 @@ final class Working {
     @GuardedBy("this")
     private long written;
 
-    /** Why it was ended from here; empty if it was not. */
+    /** Why this program terminated the process; empty if it did not. */
     private volatile String ended = "";
 
     private volatile boolean atOnce;
@@ -83,7 +83,7 @@ final class Working {
 
     private static void put(Map<String, String> environment, String name, String value) {
         if (!value.isEmpty()) {
-            environment.put(name, value.replace("\0", "")); // which ends a variable
+            environment.put(name, value.replace("\0", "")); // NUL would terminate the variable
         }
     }
 
@@ -91,18 +91,18 @@ final class Working {
         return process;
     }
 
-    /** Says why it ends now. */
+    /** Records why the process is being terminated. */
     void ended(String why, boolean againAtOnce) {
         ended = why;
         atOnce = againAtOnce;
     }
 
-    /** Whether nobody reads any more what commands print. */
+    /** Whether the reader of stdout has closed the pipe. */
     boolean isUnheard() {
         return unheard;
     }
 
-    /** Why the program itself could not be run, as far as its exit code tells; empty if it ran. */
+    /** Returns why the program could not be executed, judging by its exit code; empty if it ran. */
     String notRun() {
         return notRun;
     }
@@ -111,16 +111,16 @@ final class Working {
         return !ended.isEmpty();
     }
 
-    /** Waits until the command is over, and returns what becomes of its message: the end of a path, with a query. */
+    /** Waits for the process to exit, and returns how to settle its message, as the last path segment with a query. */
     String outcome() throws InterruptedException {
         try (OutputStream stdin = process.getOutputStream()) {
             stdin.write(message.bytes());
         } catch (IOException e) {
-            // It does not want to read all of it.
+            // The process did not read all of its input.
         }
         int code = process.waitFor();
         do {
-            printer.join(4 * LAST_WORDS_MILLIS); // what it left running may keep stdout open, and stderr
+            printer.join(4 * LAST_WORDS_MILLIS); // its background processes may keep stdout and stderr open
         } while (printing);
         listener.join(LAST_WORDS_MILLIS);
         if (unheard) {
@@ -133,13 +133,16 @@ final class Working {
         if (code == REJECTED) {
             return "reject" + (words.isEmpty() ? "" : "?reason=" + ClusterClient.encoded(words));
         }
-        String how = ended.isEmpty() ? code > 128 ? "ended by signal " + (code - 128) : "exit code " + code : ended;
+        String how = ended.isEmpty() ? code > 128 ? "killed by signal " + (code - 128) : "exit code " + code : ended;
         String error = words.isEmpty() ? how : how + ": " + words;
         notRun = NOT_RUN.contains(code) ? error : "";
         return "nack?error=" + ClusterClient.encoded(error) + (atOnce ? "&delay=0" : "");
     }
 
-    /** Passes on what it prints into a pipe. When nobody reads that, the command gets SIGPIPE, as in any pipe. */
+    /**
+     * Copies the process's stdout to a pipe. If the reader has closed that pipe, the process gets SIGPIPE, as in any
+     * pipeline.
+     */
     private void print() {
         byte[] buffer = new byte[64 << 10];
         var out = new FileOutputStream(FileDescriptor.out);
@@ -153,7 +156,7 @@ final class Working {
                 }
             }
         } catch (IOException e) {
-            // It is over.
+            // The process has exited.
         }
     }
 
@@ -166,7 +169,7 @@ final class Working {
         }
     }
 
-    /** Passes on what it complains about, and keeps the end. */
+    /** Copies the process's stderr and keeps its tail. */
     private void listen() {
         byte[] buffer = new byte[4_096];
         try (InputStream stderr = process.getErrorStream()) {
@@ -176,7 +179,7 @@ final class Working {
                 keep(buffer, count);
             }
         } catch (IOException e) {
-            // It is over.
+            // The process has exited.
         }
     }
 
@@ -194,6 +197,8 @@ final class Working {
         }
         words.write(end, 0, next);
         String text = words.toString(StandardCharsets.UTF_8).strip();
-        return text.startsWith("\uFFFD") ? text.replaceFirst("^\uFFFD+", "") : text; // it was cut there
+        return text.startsWith("\uFFFD")
+                ? text.replaceFirst("^\uFFFD+", "")
+                : text; // drop a character that the truncation split
     }
 }

@@ -147,7 +147,7 @@ class BadAnswersTest {
         assertThat(backup.code()).isEqualTo(CommandFailure.RUNTIME);
         assertThat(backup.err())
                 .hasLineCount(1)
-                .contains(other.toString(), "give --server the HTTP address of a RaftQueue node")
+                .contains(other.toString(), "set --server to the HTTP address of a RaftQueue node")
                 .doesNotContain("disk");
         assertThat(folder).isEmptyDirectory();
     }
@@ -167,7 +167,7 @@ class BadAnswersTest {
     void aServerThatKnowsNoPostHasStoredNothing() throws IOException {
         Typed sent = queue(server(501, "<html>", 0).toString(), "send", "orders", "x");
 
-        assertThat(sent.err()).contains("give --server the HTTP address").doesNotContain("may be stored");
+        assertThat(sent.err()).contains("set --server to the HTTP address").doesNotContain("may be stored");
         assertThat(asked).hasValue(1);
     }
 
@@ -185,7 +185,7 @@ class BadAnswersTest {
         System.setIn(new ByteArrayInputStream("a\nb\n".getBytes(StandardCharsets.US_ASCII)));
         try {
             assertThat(queue(both, "send", "orders", option).err())
-                    .contains("lines 1 to 2 may be stored or not")
+                    .contains("lines 1 to 2 may or may not be stored")
                     .doesNotContain("nothing was sent");
         } finally {
             System.setIn(before);
@@ -286,6 +286,6 @@ class BadAnswersTest {
         Typed typed = queue(server(200, body, 0).toString(), line.split(" "));
 
         assertThat(typed.code()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(typed.err()).hasLineCount(1).contains("give --server the HTTP address of a RaftQueue node");
+        assertThat(typed.err()).hasLineCount(1).contains("set --server to the HTTP address of a RaftQueue node");
     }
 }

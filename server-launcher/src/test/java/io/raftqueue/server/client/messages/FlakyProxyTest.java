@@ -230,7 +230,9 @@ class FlakyProxyTest {
 
         assertThat(stored(name)).containsExactly("a");
         assertThat(sent.code()).isEqualTo(1);
-        assertThat(sent.err()).startsWith("lines 1 to 1 may be stored or not").doesNotContain("begin a new session");
+        assertThat(sent.err())
+                .startsWith("lines 1 to 1 may or may not be stored")
+                .doesNotContain("begin a new session");
     }
 
     @ParameterizedTest
@@ -294,7 +296,7 @@ class FlakyProxyTest {
         queue.lease().reject("no");
         proxy(":requeue", FlakyProxyTest::loses, refuses(404));
 
-        assertThat(typed("requeue", name).err()).startsWith("messages may be ready again or not");
+        assertThat(typed("requeue", name).err()).startsWith("messages may or may not have been requeued");
         assertThat(stored(name)).containsExactly("a");
     }
 
@@ -366,7 +368,7 @@ class FlakyProxyTest {
         queue.send("a");
         proxy(":ack", refuses(404));
 
-        assertThat(typed("receive", name).err()).startsWith("what was printed last may be delivered again");
+        assertThat(typed("receive", name).err()).startsWith("the last printed messages may be redelivered");
     }
 
     @Test
@@ -374,7 +376,7 @@ class FlakyProxyTest {
         proxy(":batch", refuses(413));
 
         assertThat(typed("send", name, "a").err())
-                .contains("let the proxy take")
+                .contains("raise its request size limit")
                 .doesNotContain("--server");
     }
 
@@ -398,7 +400,7 @@ class FlakyProxyTest {
         }
 
         assertThat(new String(command.join().getErrorStream().readAllBytes(), UTF_8))
-                .containsOnlyOnce("lines 1 to 1 may be stored or not")
+                .containsOnlyOnce("lines 1 to 1 may or may not be stored")
                 .doesNotContain("nothing was sent");
     }
 }
