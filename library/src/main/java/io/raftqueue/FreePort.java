@@ -13,7 +13,7 @@ final class FreePort {
         try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
         } catch (IOException e) {
-            throw new UncheckedIOException("no free loopback port can be found: " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot find a free loopback port: " + e.getMessage(), e);
         }
     }
 }

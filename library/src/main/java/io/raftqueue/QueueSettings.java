@@ -60,7 +60,7 @@ public record QueueSettings(
     public QueueSettings {
         if (maxMessages < 0 || maxBytes < 0) {
             throw new IllegalArgumentException("maxMessages is " + maxMessages + " and maxBytes is " + maxBytes
-                    + ": each is 0, for no limit, or more");
+                    + ": neither may be negative; use 0 for no limit");
         }
         SetterChecks.between("maxDeliveries", 0, maxDeliveries, 1_000_000);
         TimeText.checked("lease", lease, TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE);

@@ -105,7 +105,7 @@ public final class RaftNodeBuilder {
     }
 
     private RaftNodeBuilder begin(Begin begin, String call) {
-        this.beginning = SetterChecks.once("how the node begins", this.beginning, new Beginning(begin, call));
+        this.beginning = SetterChecks.once("the startup mode", this.beginning, new Beginning(begin, call));
         return this;
     }
 
@@ -177,7 +177,7 @@ public final class RaftNodeBuilder {
      */
     public RaftNodeBuilder diskWatermarkBytes(long bytes) {
         if (bytes < 0) {
-            throw new IllegalArgumentException("diskWatermarkBytes is " + bytes + ": it is 0 (no check) or more");
+            throw new IllegalArgumentException("diskWatermarkBytes is " + bytes + ": it must be 0 (no check) or more");
         }
         this.diskWatermarkBytes = SetterChecks.once("diskWatermarkBytes", this.diskWatermarkBytes, bytes);
         return this;
@@ -230,7 +230,7 @@ public final class RaftNodeBuilder {
                     .deleteOnClose()
                     .start();
         } catch (IOException e) {
-            throw new UncheckedIOException("no temporary directory can be made: " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot create a temporary directory: " + e.getMessage(), e);
         }
     }
 
@@ -265,13 +265,13 @@ public final class RaftNodeBuilder {
     NodeOptions options() {
         if (directory == null) {
             throw new IllegalStateException(
-                    "directory is not set: say where the node keeps its data, .directory(Path.of(\"data/node01\"))");
+                    "directory is not set: set the data directory with " + ".directory(Path.of(\"data/node01\"))");
         }
         Begin begin = beginning == null ? new Begin.Restart() : beginning.begin();
         if (begin instanceof Begin.Restart && isEmpty(directory)) {
             throw new IllegalStateException("directory " + directory
-                    + " is empty and nothing says how this node begins: call one of .standalone(), .bootstrap(),"
-                    + " .members(..), .join(raftAddress), .awaitJoin()");
+                    + " is empty and no startup mode is set: call one of .standalone(), .bootstrap(), "
+                    + ".members(..), .join(raftAddress), .awaitJoin()");
         }
         return new NodeOptions(
                 idFor(begin),
@@ -314,11 +314,11 @@ public final class RaftNodeBuilder {
             }
             if (own == null) {
                 throw new IllegalStateException("id " + id + " is not among " + beginning
-                        + ": this node must be one of the members, on every node the same list");
+                        + ": this node must be one of the members, and the list must be the same on every " + "node");
             }
             if (raftAddress != null && !raftAddress.equals(own)) {
                 throw new IllegalStateException("raftAddress is " + raftAddress + ", but " + beginning + " gives " + id
-                        + " the address " + own + ": leave one of the two out");
+                        + " the address " + own + ": remove one of the two");
             }
             return own;
         }

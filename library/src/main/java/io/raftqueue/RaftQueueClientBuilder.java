@@ -87,12 +87,11 @@ public final class RaftQueueClientBuilder {
      */
     public RaftQueueClient open() {
         if (servers == null) {
-            throw new IllegalStateException(
-                    "to is not set: say where the cluster is, .to(\"http://queue1:3000\", \"http://queue2:3000\")");
+            throw new IllegalStateException("to is not set: set the server addresses with .to(\"http://queue1:3000\", "
+                    + "\"http://queue2:3000\")");
         }
         if (tls != null && !servers.https()) {
-            throw new IllegalStateException(
-                    "tls is set, and the servers have http addresses: begin them with https://");
+            throw new IllegalStateException("tls is set, but the servers have http addresses: use https://");
         }
         Supplier<@Nullable String> shown = token == null ? () -> null : token;
         var client = new ConnectedClient(

@@ -38,23 +38,24 @@ public record SendOptions(
      */
     public SendOptions {
         if (key != null && !key.matches("[\\x20-\\x7e]{1,128}")) {
-            throw new IllegalArgumentException(
-                    "key \"" + key + "\" is not usable: a key is 1 to 128 printable ASCII characters");
+            throw new IllegalArgumentException("key \"" + key
+                    + "\" is not usable: an idempotency key must be 1 to 128 printable ASCII characters");
         }
         if (group != null && (group.isEmpty() || group.length() > 128)) {
-            throw new IllegalArgumentException("a group is named by 1 to 128 characters, not " + group.length());
+            throw new IllegalArgumentException("a group name must have 1 to 128 characters, not " + group.length());
         }
         for (String name : headers.keySet()) {
             if (name.startsWith(":")) {
                 throw new IllegalArgumentException("header \"" + name
-                        + "\" is not usable: names with a colon first are ours; leave it out, and give a group by"
-                        + " group(message.group())");
+                        + "\" is not usable: names that start with a colon are reserved; omit it, and set a"
+                        + " group with group(message.group())");
             }
         }
         check("delay", delay);
         check("timeToLive", timeToLive);
         if (group != null && delay != null && !delay.isZero()) {
-            throw new IllegalArgumentException("messages of a group are in order: one of them cannot be delayed");
+            throw new IllegalArgumentException(
+                    "a message in a group cannot be delayed, because a group is delivered in order");
         }
         headers = Map.copyOf(headers);
     }

@@ -19,8 +19,8 @@ final class SetterChecks {
     /** Returns the new value, or throws if the setting is already set. */
     static <V> V once(String setting, @Nullable V old, V value) {
         if (old != null) {
-            throw new IllegalStateException(setting + " was already set to " + text(old) + "; it is set once, so "
-                    + text(value) + " is refused: remove one of the two calls");
+            throw new IllegalStateException(setting + " was already set to " + text(old)
+                    + "; it can be set only once, so " + text(value) + " is rejected: remove one of the two calls");
         }
         return value;
     }
@@ -32,7 +32,8 @@ final class SetterChecks {
     static String nodeId(@Nullable String id) {
         if (id == null) {
             throw new IllegalArgumentException(
-                    "id is null: give this node its name, such as node01; if it comes from the environment, set it there");
+                    "id is null: set a node id, such as node01; if it comes from an environment variable,"
+                            + " check that it is set");
         }
         return Name.checkedNodeId(id);
     }
@@ -55,13 +56,13 @@ final class SetterChecks {
             int equals = member.indexOf('=');
             if (equals < 0) {
                 throw new IllegalArgumentException(
-                        "members has \"" + member + "\": each is id=host:port, such as node01=app1:3001");
+                        "members has \"" + member + "\": each entry must be id=host:port, such as node01=app1:3001");
             }
             String id = nodeId(member.substring(0, equals));
             String address = address("members", member.substring(equals + 1), HostPort.Use.TO_REACH);
             if (!seen.add("id " + id) || !seen.add("address " + address)) {
                 throw new IllegalArgumentException("members names \"" + member
-                        + "\" whose id or address stands there twice: each member has an id and an address of its own");
+                        + "\" whose id or address appears twice: each member needs a unique id and address");
             }
             checked.add(member);
         }
@@ -71,14 +72,14 @@ final class SetterChecks {
     static Duration duration(String setting, Duration value) {
         if (value.isNegative() || value.isZero() || value.compareTo(LONGEST) > 0) {
             throw new IllegalArgumentException(setting + " is " + TimeText.of(value)
-                    + ": it is longer than zero and at most " + TimeText.of(LONGEST));
+                    + ": it must be positive and at most " + TimeText.of(LONGEST));
         }
         return value;
     }
 
     static int between(String setting, int least, int value, int most) {
         if (value < least || value > most) {
-            throw new IllegalArgumentException(setting + " is " + value + ": it is " + least + " to " + most);
+            throw new IllegalArgumentException(setting + " is " + value + ": it must be " + least + " to " + most);
         }
         return value;
     }

@@ -32,11 +32,11 @@ public record WorkerOptions(
      */
     public WorkerOptions {
         if (concurrency < 1 || concurrency > MOST) {
-            throw new IllegalArgumentException("concurrency is " + concurrency + ": it is 1 to " + MOST);
+            throw new IllegalArgumentException("concurrency is " + concurrency + ": it must be 1 to " + MOST);
         }
         if (maxRun.isNegative() || maxRun.isZero() || drain.isNegative()) {
             throw new IllegalArgumentException("maxRun is " + TimeText.of(maxRun) + " and drain is "
-                    + TimeText.of(drain) + ": the first is longer than zero, the second not negative");
+                    + TimeText.of(drain) + ": maxRun must be positive, and drain must not be negative");
         }
     }
 

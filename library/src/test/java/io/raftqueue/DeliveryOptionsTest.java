@@ -60,15 +60,15 @@ class DeliveryOptionsTest {
         Duration forever = ChronoUnit.FOREVER.getDuration();
         QueueSettings settings = QueueSettings.DEFAULTS;
         return Stream.of(
-                refused("lease is 400d: it is 1s to 12h", () -> settings.lease(long400)),
-                refused("retryDelay is -1ms: it is 0ms to 366d", () -> settings.retryDelay(Duration.ofMillis(-1))),
-                refused("maxRetryDelay is 400d: it is 0ms to 366d", () -> settings.maxRetryDelay(long400)),
-                refused("delay is 400d: it is 0ms to 366d", () -> settings.delay(long400)),
+                refused("lease is 400d: it must be 1s to 12h", () -> settings.lease(long400)),
+                refused("retryDelay is -1ms: it must be 0ms to 366d", () -> settings.retryDelay(Duration.ofMillis(-1))),
+                refused("maxRetryDelay is 400d: it must be 0ms to 366d", () -> settings.maxRetryDelay(long400)),
+                refused("delay is 400d: it must be 0ms to 366d", () -> settings.delay(long400)),
                 refused(
                         "timeToLive is 106751991167300d",
                         () -> settings.timeToLive(forever.truncatedTo(ChronoUnit.DAYS))),
                 refused(
-                        "deduplicationWindow is 169h: it is 0ms to 7d",
+                        "deduplicationWindow is 169h: it must be 0ms to 7d",
                         () -> settings.deduplicationWindow(Duration.ofHours(169))),
                 refused(
                         "timeToLive is 9223372036854775807s: it is",
@@ -79,7 +79,7 @@ class DeliveryOptionsTest {
                         "maxRun is 0ms and drain is 20s",
                         () -> WorkerOptions.of(1).maxRun(Duration.ZERO)),
                 refused(
-                        "timeout is 400d: it is longer than zero and at most 365d",
+                        "timeout is 400d: it must be positive and at most 365d",
                         () -> SetterChecks.duration("timeout", long400)));
     }
 

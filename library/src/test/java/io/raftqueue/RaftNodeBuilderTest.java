@@ -33,7 +33,7 @@ class RaftNodeBuilderTest {
         Map<String, Consumer<RaftNodeBuilder>> calls = Map.ofEntries(
                 Map.entry("id|n1", b -> b.id("n1")),
                 Map.entry("directory|some", b -> b.directory(Path.of("some"))),
-                Map.entry("how the node begins|join(a:1)", b -> b.join("a:1")),
+                Map.entry("the startup mode|join(a:1)", b -> b.join("a:1")),
                 Map.entry("raftAddress|a:1", b -> b.raftAddress("a:1")),
                 Map.entry("bindAddress|a:1", b -> b.bindAddress("a:1")),
                 Map.entry("httpAddress|a:1", b -> b.httpAddress("a:1")),
@@ -59,8 +59,8 @@ class RaftNodeBuilderTest {
     void twoWaysToBeginAreOneTooMany() {
         assertThatThrownBy(() -> builder().standalone().bootstrap())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("how the node begins was already set to standalone(); it is set once, so bootstrap() is"
-                        + " refused: remove one of the two calls");
+                .hasMessage("the startup mode was already set to standalone(); it can be set only once, so "
+                        + "bootstrap() is rejected: remove one of the two calls");
     }
 
     @Test

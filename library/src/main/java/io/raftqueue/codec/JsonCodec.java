@@ -105,7 +105,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     private T read(byte[] json) throws IOException {
         T value = reader.readValue(json);
         if (value == null) {
-            throw new IOException("it is a JSON null, which is no payload");
+            throw new IOException("it is a JSON null, which is not a valid payload");
         }
         return value;
     }

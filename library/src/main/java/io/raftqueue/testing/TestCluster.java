@@ -70,7 +70,7 @@ public final class TestCluster implements AutoCloseable {
         try {
             cluster = new TestCluster(Files.createTempDirectory("raftqueue-"), members);
         } catch (IOException e) {
-            throw new UncheckedIOException("no temporary directory can be made: " + e.getMessage(), e);
+            throw new UncheckedIOException("cannot create a temporary directory: " + e.getMessage(), e);
         }
         try {
             for (int i = 1; i <= nodes; i++) {

@@ -139,7 +139,7 @@ class ClusterBeansTest {
             assertThat(cluster.node(1).status().leaderId()).isEqualTo("node02");
             assertThatThrownBy(() -> invoke("lead", "node01"))
                     .rootCause()
-                    .hasMessageContaining("only the leader can hand over, and that is node02");
+                    .hasMessageContaining("only the leader can transfer leadership, and the leader is node02");
             assertThat(invoke("remove", "node02")).isEqualTo("node02 is no longer a member");
             await().atMost(PATIENCE)
                     .until(() -> server.getAttribute(name(1), "Summary").equals("node01 Leader*"));

@@ -145,7 +145,8 @@ class NodeBeansTest {
         assertThat(attribute(ORDERS, "Ready")).isEqualTo(0L);
         assertThatThrownBy(() -> invoke(ORDERS, "changeSetting", "lease", "2y"))
                 .isInstanceOf(RuntimeMBeanException.class)
-                .hasRootCauseMessage("lease cannot be \"2y\": it is a number and a unit (ms, s, m, h, d), such as 30s");
+                .hasRootCauseMessage(
+                        "lease cannot be \"2y\": it must be a number and a unit (ms, s, m, h, d), such as 30s");
         invoke(ORDERS, "changeSetting", "delay", "1h");
         assertThatThrownBy(() -> invoke(ORDERS, "changeSetting", "timeToLive", "1h"))
                 .hasRootCauseInstanceOf(IllegalArgumentException.class)
@@ -204,7 +205,7 @@ class NodeBeansTest {
         assertThatThrownBy(() -> invoke(ORDERS, "changeSetting", "colour", "3"))
                 .isInstanceOf(RuntimeMBeanException.class)
                 .hasRootCauseMessage(
-                        "there is no setting \"colour\": it is one of maxMessages, maxBytes, maxDeliveries, lease,"
+                        "there is no setting \"colour\": it must be one of maxMessages, maxBytes, maxDeliveries, lease,"
                                 + " retryDelay, maxRetryDelay, delay, timeToLive, keepExpired, deduplicationWindow,"
                                 + " paused");
     }

@@ -113,7 +113,7 @@ class CuresOfTheNodeTest {
                 "node.ReplicatedQueueTest#aCodecThatGivesNullDropsNothing",
                 change(
                         "node/Payloads",
-                        "return Objects.requireNonNull(codec.decode(message), \"the codec gave null\");",
+                        "return Objects.requireNonNull(codec.decode(message), \"the codec returned null\");",
                         "return codec.decode(message);")),
 
         WHO_HAS_APPLIED_WHAT_IT_KNOWS_IS_READY(

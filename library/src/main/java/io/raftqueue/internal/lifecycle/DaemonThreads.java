@@ -34,7 +34,7 @@ public final class DaemonThreads {
                 } catch (RuntimeException | Error e) {
                     if (!failed) {
                         LOG.error(
-                                "{} failed, and runs again soon",
+                                "{} failed, and will run again",
                                 Thread.currentThread().getName(),
                                 e);
                     }

@@ -42,9 +42,9 @@ final class Decoded<R> {
             throw first;
         } else if (first != null) {
             log.add(
-                    "left out " + undecodable + " of " + size()
-                            + " messages that were to be shown, because they cannot be"
-                            + " decoded; a queue with PayloadCodec.bytes() shows them. The first: "
+                    "skipped " + undecodable + " of " + size()
+                            + " messages because they cannot be decoded; read them with "
+                            + "PayloadCodec.bytes(). The first failure: "
                             + first.getMessage(),
                     System.nanoTime());
         }

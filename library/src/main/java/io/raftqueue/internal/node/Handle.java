@@ -42,6 +42,6 @@ final class Handle {
     }
 
     private ClosedException closedException() {
-        return new ClosedException("this handle of queue " + queue + " is closed: open another one on its node");
+        return new ClosedException("this handle of queue " + queue + " is closed: get a new one from its node");
     }
 }

@@ -83,8 +83,8 @@ final class Inspection<T> {
     /** Returns the error text for a dead letter whose consumer gave none. */
     static @Nullable String defaultError(io.raftqueue.internal.queue.StoredState state) {
         return switch (state) {
-            case FAILED -> "its worker gave no reason, or its last lease ran out before its worker answered";
-            case EXPIRED -> "its time to live ended";
+            case FAILED -> "its worker gave no reason, or its last lease expired before it was settled";
+            case EXPIRED -> "its time to live expired";
             case REJECTED -> "a worker rejected it without a reason";
             case READY, LEASED, DELAYED -> null;
         };

@@ -48,13 +48,15 @@ final class LeadershipTransfer {
             done.complete(null);
         } else if (status.leaderId() == null) {
             done.completeExceptionally(new NoLeaderException(
-                    "not applied: there is no leader that could hand over; the members elect one by themselves"));
+                    "not applied: there is no leader to transfer leadership from; the members will elect "
+                            + "one automatically"));
         } else if (!status.id().equals(status.leaderId())) {
-            refuse("only the leader can hand over, and that is " + status.leaderId() + ": ask it");
+            refuse("only the leader can transfer leadership, and the leader is " + status.leaderId()
+                    + ": send the request there");
         } else if (!next.voter()) {
-            refuse(to + " has no vote yet: retry when it has caught up");
+            refuse(to + " is not a voter yet: retry when it has caught up");
         } else if (!next.reachable()) {
-            refuse(to + " is not reached");
+            refuse(to + " is unreachable");
         } else {
             look();
         }
@@ -71,11 +73,11 @@ final class LeadershipTransfer {
         if (to.equals(leader)) {
             done.complete(null);
         } else if (leader != null && !leader.equals(status.id())) {
-            done.completeExceptionally(
-                    new MembershipException(Reason.CONFLICT, leader + " was elected meanwhile: ask it"));
+            done.completeExceptionally(new MembershipException(
+                    Reason.CONFLICT, leader + " was elected in the meantime: send the request there"));
         } else if (System.nanoTime() - deadline >= 0) {
             done.completeExceptionally(new OutcomeUnknownException(
-                    to + " did not become the leader in time, and may still; repeating it is safe (" + status + ")"));
+                    to + " did not become the leader in time, but still may; a retry is safe (" + status + ")"));
         } else {
             handOver.accept(to);
             var unused = timer.schedule(this::look, LOOK_AGAIN_NANOS, TimeUnit.NANOSECONDS);

@@ -225,7 +225,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
             nack();
         } catch (RaftQueueException e) {
             LOG.warn(
-                    "message {} of queue {} was not settled: it is delivered again when its lease ends",
+                    "message {} of queue {} was not settled: it will be redelivered when its lease " + "expires",
                     id(),
                     taken.queue(),
                     e);

@@ -200,8 +200,8 @@ final class Leases<T> implements WorkSource<T> {
         int count = message.deliveryCount();
         if (rejected || (how.kind() == Settlement.Kind.NACK && message.isLast(settings()))) {
             deadLetters.add(
-                    "message " + message.id() + " of queue " + queue.name() + " is a dead letter now: "
-                            + (rejected ? "it was rejected" : "it failed for the last of " + count + " times")
+                    "message " + message.id() + " of queue " + queue.name() + " was dead-lettered: "
+                            + (rejected ? "it was rejected" : "it reached the delivery limit of " + count + "")
                             + (how.error() == null ? "" : ": " + how.error()),
                     System.nanoTime());
         }
@@ -236,7 +236,8 @@ final class Leases<T> implements WorkSource<T> {
                             each.ended = true;
                             if (!each.settled) { // otherwise its handler has just settled it
                                 LOG.warn(
-                                        "the lease of {} ended while it is being handled: it may be handled twice",
+                                        "the lease of {} expired while it was being handled: it may be "
+                                                + "handled twice",
                                         each);
                             }
                         }
@@ -320,10 +321,10 @@ final class Leases<T> implements WorkSource<T> {
                         }
                         throw refused.why() == Result.Refusal.KEY_REUSED
                                 ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()
-                                        + " was acknowledged before, with other sends: only those were sent")
+                                        + " was already acknowledged with different sends: only those were " + "sent")
                                 : new QueueFullException("message " + delivery.id() + " of queue " + queue.name()
-                                        + " was not acknowledged, and nothing was sent: one of the other queues is full, or"
-                                        + " there are too many");
+                                        + " was not acknowledged, and nothing was sent: one of the target "
+                                        + "queues is full, or there are too many queues");
                     }
                     throw stale(delivery.id());
                 });
@@ -332,8 +333,8 @@ final class Leases<T> implements WorkSource<T> {
     @Override
     public StaleDeliveryException stale(long id) {
         return new StaleDeliveryException("nothing was done for message " + id + " of queue " + queue.name()
-                + ": its lease ended, and it was delivered again, became a dead letter or was removed since; its work may"
-                + " be done twice. Extend the lease while the work goes on, or set a longer one");
+                + ": its lease ended, and it has since been redelivered, dead-lettered or removed, so it "
+                + "may be processed twice. Extend the lease during processing, or configure a longer one");
     }
 
     private final class Batch implements Deliveries<T> {
@@ -382,7 +383,7 @@ final class Leases<T> implements WorkSource<T> {
                 settle(open.stream().filter(each -> !each.begun && anyBegun).toList(), Settlement.release());
             } catch (RaftQueueException e) {
                 LOG.warn(
-                        "messages of queue {} were not settled: they are delivered again when their leases end",
+                        "messages of queue {} were not settled: they will be redelivered when their " + "leases expire",
                         queue.name(),
                         e);
             }

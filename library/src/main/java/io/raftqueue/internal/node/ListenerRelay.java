@@ -94,7 +94,7 @@ final class ListenerRelay implements NodeListener {
                 }
             });
         } catch (RejectedExecutionException e) {
-            LOG.debug("an event came after the node was closed", e);
+            LOG.debug("an event arrived after the node was closed", e);
         }
     }
 

@@ -47,7 +47,7 @@ final class Payloads<T> {
         Objects.requireNonNull(payload, "payload");
         EncodedPayload encoded;
         try {
-            encoded = Objects.requireNonNull(codec.encode(payload), "the codec gave null");
+            encoded = Objects.requireNonNull(codec.encode(payload), "the codec returned null");
         } catch (Throwable e) {
             keepInterrupt(e);
             throw new CodecException(
@@ -89,7 +89,7 @@ final class Payloads<T> {
         if (bytes > largestBatch || messages > MOST_IN_A_BATCH) {
             throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message " + messages
                     + " on: it has up to " + MOST_IN_A_BATCH + " messages, of up to " + largestBatch
-                    + " bytes in all (maxBatchBytes); none was sent: send it in parts");
+                    + " bytes in total (maxBatchBytes); nothing was sent: split the batch");
         }
     }
 
@@ -99,7 +99,7 @@ final class Payloads<T> {
      */
     T decode(EncodedMessage message, String where) {
         try {
-            return Objects.requireNonNull(codec.decode(message), "the codec gave null");
+            return Objects.requireNonNull(codec.decode(message), "the codec returned null");
         } catch (Throwable e) {
             // Catch everything, because this is the only copy of a removed message.
             keepInterrupt(e);

@@ -119,7 +119,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
         long patience = Math.max(0, unit.toNanos(timeout));
         Objects.requireNonNull(element, "element");
         if (Thread.interrupted()) {
-            throw new InterruptedException("interrupted before " + queue + " was asked");
+            throw new InterruptedException("interrupted before " + queue + " was accessed");
         }
         int bytes = UNKNOWN;
         for (boolean waited = false; ; waited = true) {
@@ -310,6 +310,6 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
 
     private static UnsupportedOperationException headOnly(String method) {
         return new UnsupportedOperationException(
-                method + " is not supported: messages leave a replicated FIFO at its head only, by poll or take");
+                method + " is not supported: messages can be removed only from the head, by poll or take");
     }
 }

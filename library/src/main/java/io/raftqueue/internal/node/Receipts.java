@@ -66,7 +66,7 @@ final class Receipts {
     private static IllegalArgumentException unknown(String receipt, @Nullable IllegalArgumentException cause) {
         String shown = receipt.length() > 80 ? receipt.substring(0, 80) + "…" : receipt;
         return new IllegalArgumentException(
-                "\"" + shown + "\" is no receipt of this cluster: give it as the lease gave it", cause);
+                "\"" + shown + "\" is not a receipt of this cluster: pass it exactly as the lease returned it", cause);
     }
 
     private byte[] code(byte[] bytes) {

@@ -74,7 +74,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
             }
             throw new OutcomeUnknownException(
                     before + " dead letters of queue " + queue.name() + " were " + what
-                            + ", and there may be more: call it again for the others; what stopped it: "
+                            + ", and there may be more: call again for the rest; the cause: "
                             + e.getMessage(),
                     e);
         }

@@ -311,7 +311,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     private ClusterMember member() {
         if (member == null) {
             throw new UnsupportedOperationException(
-                    "a client is no member: ask a node of the cluster, or its operators");
+                    "a client is not a cluster member: call this on a node of the cluster");
         }
         return member;
     }
@@ -341,7 +341,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                         this::status, to -> member().handOver(to), threads.timer, id, deadline(deadline))
                 .begin();
         Runnable end = () -> done.completeExceptionally(
-                new OutcomeUnknownException("node " + id() + " closes, and hands over to any member"));
+                new OutcomeUnknownException("node " + id() + " is closing, and transfers leadership to any member"));
         whenClosed.add(end);
         Calls.whenDone(done, (nothing, failure) -> whenClosed.remove(end));
         if (lifecycle.isClosing()) {
@@ -461,7 +461,8 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     private void failed(Throwable cause) {
         Supplier<RuntimeException> why = () -> new NodeFailedException(
-                "node " + options.id() + " stopped for good: " + cause + "; close it, and see its log", cause);
+                "node " + options.id() + " stopped after a fatal error: " + cause + "; close it, and check its log",
+                cause);
         lifecycle.stop(why);
         var unused = started.thenAccept(callers -> {
             callers.end(why);
@@ -519,33 +520,34 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 + ": " + Payloads.which(number, "a message")
                 + " would expire after its time to live, before it can be received after its delay; both"
                 + " count from the send, and are the queue's (" + TimeText.of(usual.timeToLive()) + " and "
-                + TimeText.of(usual.delay()) + ") if the send has none: give it a longer time to live, or a shorter"
-                + " delay");
+                + TimeText.of(usual.delay())
+                + ") unless the send sets them: use a longer time to live or a shorter delay");
     }
 
     /** Returns the exception for a command that the state machine rejected. */
     RaftQueueException refusal(String queue, Result result) {
         if (!(result instanceof Result.Refused refused)) {
-            throw new IllegalStateException("queue " + queue + " answered something else: " + result);
+            throw new IllegalStateException("queue " + queue + " returned an unexpected result: " + result);
         }
         int number = refused.at() + 1;
         return switch (refused.why()) {
             case QUEUE_FULL -> full(queue);
             case TOO_MANY_QUEUES ->
                 new QueueFullException("queue " + queue + " was not created: there are "
-                        + backend.allFigures().size() + " queues, as many as there may be; delete one");
+                        + backend.allFigures().size() + " queues, which is the maximum; delete one");
             case KEY_REUSED ->
                 new KeyReusedException("nothing was sent to queue " + queue
                         + ": " + (number == 0 ? "its key" : "the key of " + Payloads.which(number, ""))
-                        + " belongs to a message with another content, sent within the window of "
+                        + " belongs to a message with different content, sent within the deduplication " + "window of "
                         + TimeText.of(settings(queue).deduplicationWindow()));
             case TOO_MANY_KEYS ->
                 new OverloadedException("not applied: nothing was sent to queue " + queue
-                        + ": no more keys can be kept; send without a key, or retry when their windows are over");
+                        + ": the limit on idempotency keys is reached; send without a key, or retry when "
+                        + "older keys have expired");
             case EXPIRES_FIRST -> throw expiresFirst(queue, number);
             case NO_SUCH_QUEUE, LEASED, NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
                 throw new IllegalStateException(
-                        "the caller answers " + refused.why() + " of queue " + queue + " itself");
+                        "the caller must handle " + refused.why() + " of queue " + queue + " itself");
         };
     }
 
@@ -554,7 +556,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         relay.queueFull(queue);
         return new QueueFullException("queue " + queue + " is full: "
                 + (figures == null ? "it was deleted since" : figures.load())
-                + "; nothing was stored: take or purge some, or raise the limit. " + backend.situationNow());
+                + "; nothing was stored: consume or purge messages, or raise the limit. " + backend.situationNow());
     }
 
     private <V extends @Nullable Object> CompletableFuture<V> offEngine(CompletableFuture<V> inner) {

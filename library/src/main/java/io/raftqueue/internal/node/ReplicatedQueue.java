@@ -235,7 +235,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     SendingCommand.To to(T payload, SendOptions options) {
         if (options.key() != null) {
             throw new IllegalArgumentException(
-                    "with an ack a message has no key: the ack happens once, and so do its sends");
+                    "a message sent with an ack has no key: the ack is applied only once, and so are its " + "sends");
         }
         return new SendingCommand.To(name, sending(payloads.encode(payload, options), options));
     }
@@ -278,15 +278,16 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                 throw new RefusedRequest(
                         RefusedRequest.Why.SESSION_OVER,
                         (refused.why() == Result.Refusal.NO_SUCH_SESSION
-                                        ? "the session did not begin with number 1, or is forgotten"
-                                        : "the session has gone on, or the answer to this number is forgotten")
-                                + ": nothing was done now, but an earlier attempt may have been applied; begin a new"
-                                + " session with number 1");
+                                        ? "the session did not start with number 1, or has expired"
+                                        : "the session has moved on, or the result for this number is no "
+                                                + "longer cached")
+                                + ": nothing was done now, but an earlier attempt may have been applied; "
+                                + "start a new session with number 1");
             case NO_SUCH_QUEUE ->
                 throw new RefusedRequest(RefusedRequest.Why.NO_SUCH_QUEUE, "there is no queue " + name);
             case LEASED ->
                 throw new RefusedRequest(
-                        RefusedRequest.Why.LEASED, "the message is leased: delete it when the lease has ended");
+                        RefusedRequest.Why.LEASED, "the message is leased: delete it after the lease has expired");
             // Not "overloaded", which would make the client retry the same number and get the same cached result.
             case TOO_MANY_KEYS ->
                 throw new QueueFullException(
@@ -312,7 +313,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public T take() throws InterruptedException {
         T payload = payload(get(Asking.TAKE, 1, FOREVER));
-        return Objects.requireNonNull(payload, "a take ends with a message or a failure");
+        return Objects.requireNonNull(payload, "a take must return a message or fail");
     }
 
     @Override
@@ -343,7 +344,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     private List<FetchedMessage> get(Asking how, int max, long waitNanos) throws InterruptedException {
         if (Thread.interrupted()) { // avoids removing a message only to return it
-            throw new InterruptedException("interrupted before queue " + name + " was asked");
+            throw new InterruptedException("interrupted before queue " + name + " was accessed");
         }
         Caller<List<FetchedMessage>> caller = ask(how, max, waitNanos, Runnable::run, messages -> messages);
         try {
@@ -366,7 +367,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     private static int atLeastOne(int max) {
         if (max < 1) {
-            throw new IllegalArgumentException("max is " + max + ": it is 1 or more");
+            throw new IllegalArgumentException("max is " + max + ": it must be 1 or more");
         }
         return max;
     }
@@ -390,7 +391,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             } else {
                 done.completeExceptionally(
                         new OutcomeUnknownException("whether " + taken.size() + " messages are back in queue " + name
-                                + " is not known: the answer is lost, or the node has ended"));
+                                + " is not known: the response was lost, or the node has stopped"));
             }
         });
         return done;
@@ -475,7 +476,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public List<MessageStatus<T>> inspect(Set<MessageState> states, long fromId, int limit) {
         if (limit < 0) {
-            throw new IllegalArgumentException("limit is " + limit + ": it is 0 or more");
+            throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
         }
         upToDate();
         return new Inspection<>(this, node.backend).messages(states, fromId, limit);
@@ -523,7 +524,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
      */
     Browse browsing(int limit, boolean pollable) {
         if (limit < 0) {
-            throw new IllegalArgumentException("limit is " + limit + ": it is 0 or more");
+            throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
         }
         upToDate();
         return new Browse(node.backend, name, limit, pollable);
@@ -560,7 +561,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         try {
             wait.join();
         } catch (CompletionException | CancellationException e) {
-            LOG.debug("messages are still on their way back to queue {}", name, e);
+            LOG.debug("messages are still being returned to queue {}", name, e);
         } finally {
             end.cancel(false);
         }
@@ -589,7 +590,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     public RaftQueue<T> withTimeout(Duration deadline) {
         if (deadline.isNegative() || deadline.isZero() || deadline.compareTo(Duration.ofDays(365)) > 0) {
             throw new IllegalArgumentException(
-                    "the deadline is " + TimeText.of(deadline) + ": it is longer than zero and at most 365d");
+                    "the deadline is " + TimeText.of(deadline) + ": it must be positive and at most 365d");
         }
         return new ReplicatedQueue<>(node, name, payloads, deadline, handle, answers, numbering);
     }

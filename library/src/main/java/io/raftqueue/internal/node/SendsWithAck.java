@@ -39,14 +39,15 @@ final class SendsWithAck implements Sends {
     @Override
     public <U> Sends send(RaftQueue<U> to, U payload, SendOptions options) {
         if (!(to instanceof ReplicatedQueue<U> queue) || queue.node != node) {
-            throw new IllegalArgumentException(to + " is no queue of " + node
-                    + ": what is sent with an ack goes through the node that leased the message");
+            throw new IllegalArgumentException(to + " is not a queue of " + node
+                    + ": messages sent with an ack must go through the node that leased the message");
         }
         SendingCommand.To message = queue.to(payload, options);
         synchronized (this) {
             if (over) {
-                throw new IllegalStateException("not sent to " + to + ": the function that collects what is sent with"
-                        + " an ack has returned; add all messages before that");
+                throw new IllegalStateException("not sent to " + to
+                        + ": the callback that collects the ack's sends has returned; add all messages before it "
+                        + "returns");
             }
             all.add(message);
         }

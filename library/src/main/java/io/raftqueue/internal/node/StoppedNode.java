@@ -89,7 +89,7 @@ public final class StoppedNode implements NodeDirectory {
             }
             String damage = replica.damage();
             if (damage != null) {
-                missing.add("whatever was behind the damage: " + damage);
+                missing.add("any data after the corruption: " + damage);
             }
             return missing;
         }

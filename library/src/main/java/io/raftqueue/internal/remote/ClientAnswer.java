@@ -104,10 +104,10 @@ record ClientAnswer(
     }
 
     static ClientAnswer decode(byte[] bytes) {
-        WireReader in = new WireReader("answer to a client", bytes);
+        WireReader in = new WireReader("response to a client", bytes);
         int version = in.getByte();
         if (version != ClientRequest.VERSION) {
-            throw in.malformed("version " + version + " is not read by this release");
+            throw in.malformed("version " + version + " is not supported by this release");
         }
         int level = in.getByte();
         long secret = in.getNumber("secret");
@@ -122,7 +122,7 @@ record ClientAnswer(
         List<@Nullable Result> results = encoded.length == 0 ? List.of() : new ArrayList<>(ResultCodec.decode(encoded));
         Map<Integer, ClientFailure> failures = new HashMap<>();
         for (int left = in.getCount(0, Integer.MAX_VALUE, 3, "number of failures"); left > 0; left--) {
-            int place = in.getSmallNumber("place of a failure");
+            int place = in.getSmallNumber("position of a failure");
             failures.put(
                     place,
                     new ClientFailure(

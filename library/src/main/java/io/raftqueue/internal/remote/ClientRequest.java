@@ -106,7 +106,7 @@ public sealed interface ClientRequest {
         int version = in.getByte();
         if (version != VERSION) {
             throw in.malformed("version " + version
-                    + " is not read by this release: use a client that is not newer than its servers");
+                    + " is not supported by this release: use a client that is not newer than its servers");
         }
         ClientRequest request = switch (in.getByte()) {
             case 1 -> new Apply(CommandCodec.decode(in.getRest()));

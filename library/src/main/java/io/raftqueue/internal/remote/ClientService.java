@@ -126,7 +126,7 @@ public final class ClientService {
     private static void check(Rights rights, ClientRole role, String queue) {
         if (!rights.may(role, queue)) {
             throw new NotAllowedException("not applied: this needs role " + role.word() + " for queue " + queue
-                    + ", which the client's token does not have; its line in the access file can be changed");
+                    + ", which the client's token does not have; grant it in the access file");
         }
     }
 
@@ -219,13 +219,13 @@ public final class ClientService {
                                 ? "message " + (i + 1) + " has " + size + " bytes, more than the "
                                         + options.maxMessageBytes()
                                 : "its messages have more than the " + options.maxBatchBytes() + " bytes together")
-                        + " that the server takes");
+                        + " that the server accepts");
             }
         }
         long bytes = received(command);
         if (most(command) > 1 && (bytes == 0 || bytes > MOST_RECEIVED)) {
-            throw new IllegalArgumentException("a client receives several messages of up to " + MOST_RECEIVED
-                    + " bytes together, and says how many");
+            throw new IllegalArgumentException(
+                    "a client that fetches several messages must set a limit of at most " + MOST_RECEIVED + " bytes");
         }
     }
 
@@ -268,8 +268,9 @@ public final class ClientService {
 
     /** Returns the exception for a command that was skipped while later commands of its request were applied. */
     public static OverloadedException passedOver() {
-        return new OverloadedException("not applied: the node that got this request first had no room for it, and what"
-                + " came after it was applied since; retry later");
+        return new OverloadedException(
+                "not applied: the node that first received this request had no capacity for it, and later "
+                        + "commands have since been applied; retry later");
     }
 
     /** Returns short descriptions of the request's commands that require the admin role. */
@@ -294,7 +295,7 @@ public final class ClientService {
         if (command instanceof DeliveryCommand.PassTime
                 || command instanceof DeliveryCommand.Rewrite
                 || command instanceof ClientCommand) {
-            throw new IllegalArgumentException("only members submit such a command");
+            throw new IllegalArgumentException("only members may submit this command");
         } else if (command instanceof Command.Take
                 || command instanceof Command.PutBack
                 || command instanceof DeliveryCommand.Lease

@@ -216,16 +216,14 @@ public final class RemoteReplica implements QueueBackend {
                 servers.ask(request, 0, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
         // An attempt on an unresponsive server may take far longer.
         Future<?> late = timer.schedule(
-                () -> answer.completeExceptionally(new ClosedException("its time is over")),
-                nanos,
-                TimeUnit.NANOSECONDS);
+                () -> answer.completeExceptionally(new ClosedException("timed out")), nanos, TimeUnit.NANOSECONDS);
         return answer.handle((told, failure) -> {
             late.cancel(false);
             if (failure instanceof ClosedException) {
                 throw lifecycle.isStopped()
                         ? ended()
                         : new NoLeaderException(
-                                "no server answered in time; nothing was changed, retry is safe: " + situationNow());
+                                "no server responded in time; nothing was changed, retry is safe: " + situationNow());
             } else if (failure != null) {
                 throw failure instanceof CompletionException known ? known : new CompletionException(failure);
             }
@@ -273,7 +271,7 @@ public final class RemoteReplica implements QueueBackend {
             bytes = found.isEmpty() ? null : found.get(0).bytes();
         }
         if (bytes == null) {
-            throw new IllegalStateException("the server did not find the body of this message any more");
+            throw new IllegalStateException("the server no longer has the body of this message");
         }
         return MessageCodec.decode(bytes);
     }
@@ -341,8 +339,8 @@ public final class RemoteReplica implements QueueBackend {
     public String situationNow() {
         String trouble = servers.trouble();
         return "a client of " + servers
-                + (trouble.isEmpty() ? "" : "; the last answer was " + trouble)
-                + (situation.isEmpty() ? "" : "; before, " + situation);
+                + (trouble.isEmpty() ? "" : "; the last error was " + trouble)
+                + (situation.isEmpty() ? "" : "; last known status: " + situation);
     }
 
     private ClosedException ended() {

@@ -334,14 +334,14 @@ final class RequestLine {
             if (refusal != null) {
                 fail(call, told.tries() > 1 ? Servers.refusedAgain(refusal.text()) : refusal.exception());
             } else if (result == null) {
-                call.fail(new IllegalStateException("a server left out an answer"));
+                call.fail(new IllegalStateException("a server omitted a result"));
             } else if (result instanceof Result.Refused refused
                     && (refused.why() == Result.Refusal.NO_SUCH_SESSION
                             || refused.why() == Result.Refusal.REQUEST_OVER)) {
                 fail(
                         call,
                         new OutcomeUnknownException("outcome unknown: it was sent " + told.tries()
-                                + " times, and the cluster has forgotten its answer; it may have been applied"));
+                                + " times, and the cluster no longer has its result; it may have been " + "applied"));
             } else if (result instanceof Result.Refused refused && refused.why() == Result.Refusal.PASSED_OVER) {
                 call.fail(ClientService.passedOver());
             } else if (!call.caller.complete(result)) {

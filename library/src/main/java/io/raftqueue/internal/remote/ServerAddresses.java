@@ -31,11 +31,12 @@ public record ServerAddresses(List<HostPort> all, boolean https) {
             }
         }
         if (parsed.isEmpty()) {
-            throw new IllegalArgumentException("there is no server: give at least one, such as http://localhost:3000");
+            throw new IllegalArgumentException(
+                    "there is no server address: set at least one, such as http://localhost:3000");
         }
         if (schemes.size() > 1) {
             throw new IllegalArgumentException(
-                    "some servers have https and some http: a client speaks one of the two with all of them");
+                    "some servers have https and some http: use the same scheme for all of them");
         }
         return new ServerAddresses(List.copyOf(parsed), schemes.contains("https"));
     }

@@ -76,7 +76,7 @@ final class Servers implements AutoCloseable {
     private volatile long silentSince;
 
     /** Why the last request got no response, or empty if it got one. */
-    private volatile String trouble = "no server was asked yet";
+    private volatile String trouble = "no server has been contacted yet";
 
     /**
      * Creates the connections to one cluster.
@@ -147,8 +147,7 @@ final class Servers implements AutoCloseable {
             }
             if (tries > servers.size() && System.nanoTime() - begun > SILENCE_NANOS) {
                 silences.add(
-                        "no server answers, and they are asked again and again; the last one was " + trouble,
-                        System.nanoTime());
+                        "no server is responding, still retrying; the last error was " + trouble, System.nanoTime());
             }
             if (changes && !doubtful) {
                 throw new NotNow(trouble);
@@ -161,8 +160,9 @@ final class Servers implements AutoCloseable {
         }
         throw doubtful
                 ? new OutcomeUnknownException(
-                        "outcome unknown: the client was closed before a server answered; it may have been applied")
-                : new ClosedException("nobody waits for this answer any more");
+                        "outcome unknown: the client was closed before a server responded; it may have "
+                                + "been applied")
+                : new ClosedException("the response is no longer needed");
     }
 
     /** Runs {@link #send} on another thread, which completes the future. */
@@ -177,9 +177,9 @@ final class Servers implements AutoCloseable {
                 }
             });
         } catch (RejectedExecutionException closed) {
-            answer.completeExceptionally(new ClosedException("nobody waits for this answer any more"));
+            answer.completeExceptionally(new ClosedException("the response is no longer needed"));
         } catch (OutOfMemoryError e) {
-            answer.completeExceptionally(new OverloadedException("not asked: " + e.getMessage() + "; retry later"));
+            answer.completeExceptionally(new OverloadedException("not sent: " + e.getMessage() + "; retry later"));
         }
         return answer;
     }
@@ -189,7 +189,7 @@ final class Servers implements AutoCloseable {
         try {
             boolean unused = closing.await(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
-            LOG.debug("a thread of the client was interrupted, and goes on: others wait for it", e);
+            LOG.debug("a client thread was interrupted, and continues because callers depend on it", e);
         }
     }
 
@@ -221,19 +221,19 @@ final class Servers implements AutoCloseable {
         try {
             given = token.get();
         } catch (Throwable e) { // thrown by application code
-            throw new Trouble("the token could not be had: " + e, false);
+            throw new Trouble("the token supplier failed: " + e, false);
         } finally {
             boolean unused = Thread.interrupted(); // an interrupt left by the supplier would close every connection
         }
         if (given != null && !given.strip().chars().allMatch(c -> c > ' ' && c < 127)) {
-            throw new Trouble("the token has a blank, a line break or a letter that no token has", false);
+            throw new Trouble("the token contains whitespace or a character that is not printable ASCII", false);
         }
         return given == null ? null : given.strip();
     }
 
     /** Retries after an error such as OutOfMemoryError, because the fetched messages would otherwise be lost. */
     private static Trouble unread(Throwable failure) {
-        LOG.error("an answer of a server could not be read, and is asked for again", failure);
+        LOG.error("a server's response could not be read; retrying", failure);
         return new Trouble(String.valueOf(failure), true);
     }
 
@@ -270,7 +270,7 @@ final class Servers implements AutoCloseable {
      */
     private RuntimeException refusal(Reply answer, boolean doubtful) throws Trouble {
         int status = answer.status();
-        String detail = problem(answer, "detail", "no answer of a RaftQueue server");
+        String detail = problem(answer, "detail", "not a response from a RaftQueue server");
         ClientFailure.Kind kind = switch (status) {
             case UNAUTHORIZED, FORBIDDEN -> ClientFailure.Kind.NOT_ALLOWED;
             case TOO_LARGE -> ClientFailure.Kind.TOO_LARGE;
@@ -290,8 +290,8 @@ final class Servers implements AutoCloseable {
     /** A rejection reveals nothing about an earlier attempt whose response was lost. */
     static OutcomeUnknownException refusedAgain(String why) {
         return new OutcomeUnknownException(
-                "outcome unknown: it may have been applied, but the answer is lost; the next try was refused (" + why
-                        + ")");
+                "outcome unknown: it may have been applied, but the response was lost; the retry was " + "rejected ("
+                        + why + ")");
     }
 
     private void leave(int server, String why) {

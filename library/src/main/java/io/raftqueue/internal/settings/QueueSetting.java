@@ -80,7 +80,7 @@ public record QueueSetting(
         } else if (kind == Kind.FLAG && text.matches("true|false")) {
             return text.equals("true") ? 1 : 0;
         }
-        throw new IllegalArgumentException(name + " cannot be " + quoted(text) + ": it is " + kind.written);
+        throw new IllegalArgumentException(name + " cannot be " + quoted(text) + ": it must be " + kind.written);
     }
 
     private static String quoted(String given) {
@@ -133,7 +133,7 @@ public record QueueSetting(
         int at = names.indexOf(name);
         if (at < 0) {
             throw new IllegalArgumentException(
-                    "there is no setting " + quoted(name) + ": it is one of " + String.join(", ", names));
+                    "there is no setting " + quoted(name) + ": it must be one of " + String.join(", ", names));
         }
         return ALL.get(at);
     }

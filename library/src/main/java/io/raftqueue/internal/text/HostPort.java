@@ -43,7 +43,7 @@ public record HostPort(String host, int port) {
         } else if (port > 65_535 || (port == 0 && use != Use.TO_LISTEN_ANYWHERE)) {
             throw malformed("the port must be 1 to 65535");
         } else if (bare.isEmpty() && use == Use.TO_REACH) {
-            throw malformed("it has no host, and others have to find this address");
+            throw malformed("it has no host, which others need to connect to it");
         }
         return new HostPort(bare, port);
     }

@@ -24,7 +24,7 @@ public final class Name {
     public static String checked(String what, String name) {
         if (!isValid(name)) {
             throw new IllegalArgumentException(what + " \"" + name.substring(0, Math.min(LONGEST_QUOTE, name.length()))
-                    + "\" is not usable: it is 1 to " + MAX_LENGTH + " of the characters A-Z a-z 0-9 . _ -");
+                    + "\" is not usable: it must be 1 to " + MAX_LENGTH + " of the characters A-Z a-z 0-9 . _ -");
         }
         return name;
     }
@@ -32,9 +32,9 @@ public final class Name {
     /** As {@link #checked}, for the id of a node. */
     public static String checkedNodeId(String id) {
         if (!NODE_ID.matcher(id).matches()) {
-            throw new IllegalArgumentException(
-                    "id \"" + id.substring(0, Math.min(LONGEST_QUOTE, id.length())) + "\" is not usable: it is 1 to "
-                            + MAX_LENGTH + " characters without blanks, commas or =, such as node01");
+            throw new IllegalArgumentException("id \"" + id.substring(0, Math.min(LONGEST_QUOTE, id.length()))
+                    + "\" is not usable: it must be 1 to " + MAX_LENGTH
+                    + " characters without whitespace, commas or =, such as node01");
         }
         return id;
     }

@@ -36,7 +36,8 @@ public final class TimeText {
     /** Returns the time if it is in this range, and throws an IllegalArgumentException otherwise. */
     public static Duration checked(String what, Duration time, Duration least, Duration most) {
         if (time.compareTo(least) < 0 || time.compareTo(most) > 0) {
-            throw new IllegalArgumentException(what + " is " + of(time) + ": it is " + of(least) + " to " + of(most));
+            throw new IllegalArgumentException(
+                    what + " is " + of(time) + ": it must be " + of(least) + " to " + of(most));
         }
         return time;
     }

@@ -129,7 +129,7 @@ class BrowseTest {
         orders.send(new Order(3));
         try (LoggedLines lines = new LoggedLines(ReplicatedQueue.class)) {
             assertThat(orders.browse(10)).extracting(Message::id).containsExactly(1L, 3L);
-            assertThat(lines.told()).singleElement().asString().contains("left out 1 of 3", "message 2");
+            assertThat(lines.told()).singleElement().asString().contains("skipped 1 of 3", "message 2");
         }
         orders.configure(settings -> settings.maxDeliveries(1));
         try (Worker worker = orders.subscribe(3, delivery -> {

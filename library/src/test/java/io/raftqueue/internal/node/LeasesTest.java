@@ -260,7 +260,7 @@ class LeasesTest {
         String madeUp = receipts.get(2).substring(0, 44) + (last == 'x' ? 'y' : 'x');
         assertThatThrownBy(() -> queue.settleAsync(List.of(madeUp), Settlement.ack()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("is no receipt of this cluster");
+                .hasMessageContaining("is not a receipt of this cluster");
         assertThatThrownBy(() -> queue.settleAsync(List.of("x y"), Settlement.ack()))
                 .isInstanceOf(IllegalArgumentException.class);
     }

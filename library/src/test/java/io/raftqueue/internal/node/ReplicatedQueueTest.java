@@ -84,7 +84,7 @@ class ReplicatedQueueTest {
         queue.send("first", SendOptions.none().key("k"));
         assertRefusalOfTheSecond(
                 SendOptions.none().key("k"),
-                "the key of message 2 of the batch belongs to a message with another content");
+                "the key of message 2 of the batch belongs to a message with different content");
         assertRefusalOfTheSecond(
                 SendOptions.none().delay(Duration.ofHours(2)).timeToLive(Duration.ofHours(1)),
                 "message 2 of the batch would expire");

@@ -208,8 +208,8 @@ class WorkerBatchesTest extends CallersOfOneNode {
     @Test
     void badSizesAreRefused() {
         assertThatThrownBy(() -> queue.subscribe(ONE, 1_001, Duration.ZERO, messages -> {}))
-                .hasMessage("max is 1001: it is 1 to 1000");
+                .hasMessage("max is 1001: it must be 1 to 1000");
         assertThatThrownBy(() -> queue.subscribe(ONE, 10, Duration.ofHours(1), messages -> {}))
-                .hasMessage("fill is 1h: it is not negative, and shorter than maxRun, 1h");
+                .hasMessage("fill is 1h: it must not be negative, and must be shorter than maxRun, 1h");
     }
 }

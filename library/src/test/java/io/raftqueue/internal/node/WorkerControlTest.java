@@ -105,7 +105,7 @@ class WorkerControlTest extends CallersOfOneNode {
             await().during(Duration.ofMillis(100)).until(() -> leased() == 1);
             goOn.release(15);
             awaitAcked(20);
-            assertThatThrownBy(() -> worker.resize(0)).hasMessage("concurrency is 0: it is 1 to 1000");
+            assertThatThrownBy(() -> worker.resize(0)).hasMessage("concurrency is 0: it must be 1 to 1000");
         }
     }
 

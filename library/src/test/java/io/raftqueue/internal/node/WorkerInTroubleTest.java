@@ -82,8 +82,8 @@ class WorkerInTroubleTest extends CallersOfOneNode {
                                     + " 4ms",
                             "WARN delivery 2 of message 1 of queue orders failed: the message is delivered again after"
                                     + " 8ms",
-                            "WARN delivery 3 of message 1 of queue orders failed: it was the last of 3, and the message"
-                                    + " is a dead letter now");
+                            "WARN delivery 3 of message 1 of queue orders failed: it reached the delivery"
+                                    + " limit of 3, and the message was dead-lettered");
         }
         assertThat(failures).extracting(HandlerFailure::cause).containsOnly(broken);
         assertThat(failures).extracting(HandlerFailure::deadLetter).containsExactly(false, false, true);
@@ -101,7 +101,7 @@ class WorkerInTroubleTest extends CallersOfOneNode {
             assertThat(lines.causes()).hasSize(10);
             assertThat(lines.told())
                     .hasSizeLessThanOrEqualTo(60)
-                    .filteredOn(line -> line.contains("is a dead letter now"))
+                    .filteredOn(line -> line.contains("was dead-lettered"))
                     .hasSize(50);
         }
     }
@@ -129,8 +129,8 @@ class WorkerInTroubleTest extends CallersOfOneNode {
             queue.lease().nack();
             assertThat(lines.told())
                     .containsExactly(
-                            "WARN message 1 of queue orders is a dead letter now: it was rejected: no such customer",
-                            "WARN message 2 of queue orders is a dead letter now: it failed for the last of 1 times");
+                            "WARN message 1 of queue orders was dead-lettered: it was rejected: no such customer",
+                            "WARN message 2 of queue orders was dead-lettered: it reached the delivery limit of 1");
         }
     }
 

@@ -279,7 +279,7 @@ class CommandsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "set own colour=red | there is no setting \"colour\": it is one of maxMessages",
+                "set own colour=red | there is no setting \"colour\": it must be one of maxMessages",
                 "set own lease | lease is not a valid setting: write NAME=VALUE",
                 "send own x --delay=soon | --delay=soon is not a valid duration",
                 "send own x --dely=5s | unknown flag --dely=5s: did you mean --delay",

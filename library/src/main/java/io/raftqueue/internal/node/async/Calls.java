@@ -84,7 +84,7 @@ public final class Calls {
             try {
                 action.accept(value, failure);
             } catch (RuntimeException | Error e) {
-                LOG.error("a call's answer could not be passed on", e);
+                LOG.error("the result of a call could not be delivered", e);
                 throw e;
             }
         });

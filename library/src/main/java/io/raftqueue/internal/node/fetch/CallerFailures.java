@@ -43,15 +43,16 @@ final class CallerFailures {
         Throwable refusal = consumers.returns.refusal(queue);
         if (returning && refusal instanceof StorageFullException) {
             return new StorageFullException(
-                    "not applied: the messages of queue " + queue + " are on their way back to it from callers who gave"
-                            + " up, and cannot be stored: " + refusal.getMessage() + ": " + state,
+                    "not applied: the messages of queue " + queue
+                            + " are being returned to it by callers that cancelled, and cannot be stored: "
+                            + refusal.getMessage() + ": " + state,
                     refusal);
         }
         return noMemory && consumers.backend.hasLeader()
                 ? new OverloadedException(
                         "not applied: nothing more is taken from queue " + queue + " while " + consumers.memory.used()
                                 + " bytes of messages wait for the handlers of this node's callers: " + state)
-                : new NoLeaderException("not applied: no take from queue " + queue + " could be begun within "
+                : new NoLeaderException("not applied: no take from queue " + queue + " could be started within "
                         + TimeText.of(TimeUnit.NANOSECONDS.toMillis(caller.timeoutNanos)) + ": " + state);
     }
 }

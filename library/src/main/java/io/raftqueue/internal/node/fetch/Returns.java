@@ -110,16 +110,16 @@ final class Returns {
         refusals.remove(messages.get(0).queue());
         if (answer instanceof Result.PutBack back && back.count() < messages.size()) {
             LOG.info(
-                    "{} of {} messages that were given back to queue {} are not in it: it was purged or deleted since"
-                            + " they were taken, or their bodies could not be read",
+                    "{} of {} messages that were returned to queue {} were dropped: it was purged or "
+                            + "deleted since they were taken, or their bodies could not be read",
                     messages.size() - back.count(),
                     messages.size(),
                     messages.get(0).queue());
         }
         if (answer == null && messages.get(0).lease() == null) {
             LOG.warn(
-                    "{} messages that were taken from queue {} reached no caller; whether they are back in it is not"
-                            + " known: the answer is lost",
+                    "{} messages that were taken from queue {} reached no caller; whether they are back "
+                            + "in it is not known: the response was lost",
                     messages.size(),
                     messages.get(0).queue());
         }
@@ -216,8 +216,8 @@ final class Returns {
         List.copyOf(pending.keySet()).forEach(done -> done.accept(false));
         if (left > 0) {
             LOG.warn(
-                    "{} messages that were taken reached no caller, and the cluster did not take them back before node {}"
-                            + " ended: they are lost",
+                    "{} messages that were taken reached no caller, and could not be returned before node"
+                            + " {} stopped: they are lost",
                     left,
                     backend.id());
         }

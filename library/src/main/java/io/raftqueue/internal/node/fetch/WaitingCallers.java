@@ -142,7 +142,7 @@ final class WaitingCallers {
                 each.run();
             } catch (RuntimeException
                     | Error e) { // such as a failure to create a thread; must not affect the next caller
-                LOG.error("a caller who waits for messages could not be served", e);
+                LOG.error("a waiting caller could not be served", e);
             }
         }
         return true;
@@ -430,7 +430,7 @@ final class WaitingCallers {
             for (int left = fetch.callers.size();
                     left > 0 && first != null && first.number <= fetch.lastCaller;
                     left--) {
-                fail(first, failures.unknown("its answer is lost"), outside);
+                fail(first, failures.unknown("the response was lost"), outside);
                 first = line.first;
             }
             serve(outside);
@@ -507,7 +507,7 @@ final class WaitingCallers {
     @GuardedBy("this")
     private RuntimeException outOfTime(Caller<?> caller) {
         return line.isCovered(caller)
-                ? failures.unknown("the time was up; if it was, it is put back")
+                ? failures.unknown("the call timed out; if it was removed, it will be returned")
                 : failures.notBegun(caller, handovers.returning() > 0, noMemory);
     }
 

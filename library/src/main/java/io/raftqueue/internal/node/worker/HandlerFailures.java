@@ -84,7 +84,7 @@ final class HandlerFailures {
             }
         }
         if (traced) {
-            LOG.warn(others == 0 ? line : line + " (" + others + " failures were left out before this one)", cause);
+            LOG.warn(others == 0 ? line : line + " (" + others + " failures were suppressed before this one)", cause);
         } else if (dead) {
             LOG.warn("{}: {}", line, cause.toString());
         }
@@ -95,7 +95,7 @@ final class HandlerFailures {
             return "its handler had settled it";
         }
         return dead
-                ? "it was the last of " + settings.maxDeliveries() + ", and the message is a dead letter now"
+                ? "it reached the delivery limit of " + settings.maxDeliveries() + ", and the message was dead-lettered"
                 : "the message is delivered again "
                         + (settings.retryDelay().isZero()
                                 ? "at once"

@@ -85,7 +85,8 @@ final class HandlerLeases<T> {
         if (!late.isEmpty()) {
             worker.queue.extend(late, late.get(0).leaseNanos());
         }
-        forgotten.forEach(run -> worker.refused(run, "one got none within " + TimeText.of(worker.options.maxRun())));
+        forgotten.forEach(run ->
+                worker.refused(run, "no thread became available within " + TimeText.of(worker.options.maxRun())));
     }
 
     private static boolean isLate(LeasedDelivery<?> message) {

@@ -166,8 +166,8 @@ final class HandlingWorker<T> implements Worker {
         }
         refusals.add(
                 "no thread for a worker of queue " + queue.name()
-                        + ": its messages wait, and it tries again; give it an"
-                        + " executor with " + concurrency() + " free threads or more, or subscribe with fewer: "
+                        + ": its messages are released, and it will retry; give it an executor with " + concurrency()
+                        + " free threads or more, or lower its concurrency: "
                         + why,
                 System.nanoTime());
         intake.waitAMoment();
@@ -332,7 +332,7 @@ final class HandlingWorker<T> implements Worker {
             try {
                 Runtime.getRuntime().removeShutdownHook(stop);
             } catch (IllegalStateException e) {
-                LOG.debug("worker of queue {} ended because the JVM is being stopped", queue.name());
+                LOG.debug("worker of queue {} stopped because the JVM is shutting down", queue.name());
             }
         }
     }

@@ -192,7 +192,7 @@ final class Intake<T> {
         boolean refused = failure instanceof NotAllowedException;
         if (refused) {
             refusals.add(
-                    "the worker of queue " + queue.name() + " gets no messages, and tries again: "
+                    "the worker of queue " + queue.name() + " cannot receive messages, and will retry: "
                             + failure.getMessage(),
                     System.nanoTime());
         }

@@ -90,7 +90,7 @@ final class Settling<T> {
                 return;
             }
             if (cause != null) {
-                LOG.warn("{} could not be settled: it is delivered again when its lease ends", run, cause);
+                LOG.warn("{} could not be settled: it will be redelivered when its lease expires", run, cause);
             } else if (stale != null) {
                 stale.stream().filter(together::contains).forEach(each -> tellStale(each, how));
             }
@@ -103,7 +103,7 @@ final class Settling<T> {
             String why = worker.queue.stale(message.id()).getMessage();
             LOG.warn("{} was handled, and may be handled again: {}", message, why);
         } else {
-            LOG.debug("{} was settled before, or delivered again", message);
+            LOG.debug("{} was already settled or redelivered", message);
         }
     }
 

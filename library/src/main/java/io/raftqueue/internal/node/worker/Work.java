@@ -23,11 +23,11 @@ public record Work<T>(int most, long fillNanos, BatchHandler<T> handler) {
     public static <T> Work<T> batches(int max, Duration fill, Duration maxRun, BatchHandler<T> handler) {
         Objects.requireNonNull(handler, "handler");
         if (max < 1 || max > DeliveryCommand.MOST) {
-            throw new IllegalArgumentException("max is " + max + ": it is 1 to " + DeliveryCommand.MOST);
+            throw new IllegalArgumentException("max is " + max + ": it must be 1 to " + DeliveryCommand.MOST);
         }
         if (fill.isNegative() || fill.compareTo(maxRun) >= 0) {
             throw new IllegalArgumentException("fill is " + TimeText.of(fill)
-                    + ": it is not negative, and shorter than maxRun, " + TimeText.of(maxRun));
+                    + ": it must not be negative, and must be shorter than maxRun, " + TimeText.of(maxRun));
         }
         return new Work<>(max, Calls.nanos(fill), handler);
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ExtendedLeasesTest {
     private static final String UNKNOWN =
-            "{\"type\":\"urn:raftqueue:not-applied:malformed\",\"detail\":\"that is no receipt of this cluster\"}";
+            "{\"type\":\"urn:raftqueue:not-applied:malformed\",\"detail\":\"that is not a receipt of this cluster\"}";
 
     /** As after a restore: a command that began before it runs on, and others have new receipts. */
     @Test
