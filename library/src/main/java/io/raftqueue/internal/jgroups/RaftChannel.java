@@ -21,7 +21,7 @@ public final class RaftChannel implements AutoCloseable {
     private static final String CLUSTER = "raftqueue";
 
     public interface Node {
-        /** Starts the raft thread. */
+        /** Starts the Raft thread. */
         void start();
 
         /** Stops the Raft thread, and waits for it to terminate. */

@@ -301,11 +301,11 @@ final class Discovery {
     }
 
     private static String stranger(String expected, HelloAnswer answer) {
-        String found =
+        String mismatch =
                 "-members has " + expected + " at " + answer.raftAddress() + ", but " + answer.id() + " is there";
         return answer.clusterId() == null
-                ? found + ": correct -members, or the id of that node"
-                : found + ", in cluster " + ClusterIdentity.brief(answer.clusterId())
+                ? mismatch + ": correct -members, or the id of that node"
+                : mismatch + ", in cluster " + ClusterIdentity.brief(answer.clusterId())
                         + ", which does not know this node: correct -members, or join that cluster with -paddr="
                         + (answer.httpAddress().isEmpty() ? answer.raftAddress() : answer.httpAddress());
     }

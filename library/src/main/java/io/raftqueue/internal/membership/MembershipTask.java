@@ -6,7 +6,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A join or removal in progress on the leader. Owned by the raft thread. */
+/** A join or removal in progress on the leader. Owned by the Raft thread. */
 final class MembershipTask {
     /** Identifies a request. It has the same key when it is sent again. */
     record Key(UUID requester, long requestId) {}

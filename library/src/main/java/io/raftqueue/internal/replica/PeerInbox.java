@@ -17,13 +17,13 @@ public interface PeerInbox {
     String idOf(UUID server);
 
     /**
-     * Checks what is too costly to check on the raft thread. Thread-safe.
+     * Checks what is too costly to check on the Raft thread. Thread-safe.
      *
      * @throws IllegalArgumentException if the message must not be passed to {@link #receive}
      */
     void validate(Envelope envelope);
 
-    /** On the raft thread. */
+    /** Called on the Raft thread. */
     void receive(Envelope envelope);
 
     /**

@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.Role;
 import org.jspecify.annotations.Nullable;
 
-/** Receives the events of a {@link ReplicaCore} on the raft thread, and must not block. */
+/** Receives the events of a {@link ReplicaCore} on the Raft thread, and must not block. */
 public interface ReplicaEvents {
     void roleChanged(Role from, Role to, long term);
 

@@ -103,7 +103,7 @@ public final class ReplicaFacade {
         new BackupWriting(core, ended).write(to);
     }
 
-    // The raft thread
+    // The Raft thread
 
     /** Publishes the status if it is due or has {@code changed}. */
     public void publishStatus(long now, boolean news) {
@@ -189,7 +189,7 @@ public final class ReplicaFacade {
 
     // After the Raft thread has stopped
 
-    /** Fails the calls that the raft thread owned. */
+    /** Fails the calls that the Raft thread owned. */
     public void endCalls(Supplier<RaftQueueException> notApplied, String why) {
         core.session.close(notApplied, why);
         core.reads.close(notApplied);

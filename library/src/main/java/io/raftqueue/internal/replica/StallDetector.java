@@ -6,13 +6,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Samples the clocks for the raft thread, and decides what counts as a stall: a gap between two samples because the
+ * Samples the clocks for the Raft thread, and decides what counts as a stall: a gap between two samples because the
  * process was suspended, was starved of CPU, or blocked on the disk.
  *
  * <p>Time does not move for the core between two samples, so a stall at any point looks the same to it: as a gap in the
  * next sample, which {@link ReplicaCore#sampleClocks} handles before anything else sees the new time.
  *
- * <p>Owned by the raft thread, except for {@link #ongoingStallMillis}.
+ * <p>Owned by the Raft thread, except for {@link #ongoingStallMillis}.
  */
 final class StallDetector {
     /** After a stall of this length, the node reports that it is not ready. */
@@ -71,7 +71,7 @@ final class StallDetector {
         return latest.nanos() - backlogUntil < 0;
     }
 
-    /** How long the raft thread has not run, if that is more than {@link #UNRESPONSIVE_MILLIS}; else 0. Thread-safe. */
+    /** How long the Raft thread has not run, if that is more than {@link #UNRESPONSIVE_MILLIS}; else 0. Thread-safe. */
     long ongoingStallMillis(long now) {
         long millis = TimeUnit.NANOSECONDS.toMillis(now - latest.nanos());
         return millis > UNRESPONSIVE_MILLIS ? millis : 0;

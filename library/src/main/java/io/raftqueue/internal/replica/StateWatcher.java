@@ -36,7 +36,7 @@ final class StateWatcher extends BodyPlaces {
         secret = now;
     }
 
-    /** See {@link QueueBackend#secret}. Any thread may call this. */
+    /** See {@link QueueBackend#secret}. Thread-safe. */
     long secret() {
         return secret;
     }

@@ -181,7 +181,7 @@ public final class ClientSession {
     private long epoch;
     private long nextSerial = 1;
 
-    /** @param completions completes the futures of a large batch, off the raft thread */
+    /** @param completions completes the futures of a large batch, off the Raft thread */
     public ClientSession(
             SessionHost host, UUID self, long epoch, FormatLevels levels, HeapRoom heap, Executor completions) {
         this.host = host;

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     public enum Stage {
-        /** The raft thread has not seen it yet. */
+        /** The Raft thread has not seen it yet. */
         HANDED_IN,
         /** Queued on the Raft thread until it can start. */
         WAITING,

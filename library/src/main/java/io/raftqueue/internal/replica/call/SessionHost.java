@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.internal.net.PeerMessage.Forward;
 
-/** What a {@link ClientSession} needs of its replica. Called on the raft thread. */
+/** What a {@link ClientSession} needs of its replica. Called on the Raft thread. */
 public interface SessionHost {
     /** Whether a leader is known that accepts batches from this member. */
     boolean canForward();
@@ -16,7 +16,7 @@ public interface SessionHost {
     /** The format level that every member can read. */
     int formatLevel();
 
-    /** The monotonic clock at the raft thread's latest sample. */
+    /** The monotonic clock at the Raft thread's latest sample. */
     long now();
 
     /** Records the commit latency of a batch whose first command was submitted at that time. */

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends and receives a replica's messages: encodes its own, decodes those of others and hands them to the raft thread.
+ * Sends and receives a replica's messages: encodes its own, decodes those of others and hands them to the Raft thread.
  * It knows which process uses which connection, and so detects two processes on copies of one directory. Thread-safe.
  */
 final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {

@@ -247,7 +247,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         return read(core::encodeState);
     }
 
-    /** Reads on the raft thread what only that thread may read. */
+    /** Reads on the Raft thread what only that thread may read. */
     private <T> CompletableFuture<T> read(Supplier<T> reading) {
         long now = System.nanoTime();
         long deadline = now + options.deadline().toNanos();

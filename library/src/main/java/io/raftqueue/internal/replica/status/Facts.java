@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable view of a replica, which the raft thread publishes for other threads. */
+/** An immutable view of a replica, which the Raft thread publishes for other threads. */
 public record Facts(
         Role role,
         long term,

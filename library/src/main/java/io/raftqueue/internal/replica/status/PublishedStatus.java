@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of a node, which any thread may read without waiting for the raft thread. That thread updates it ten times
+ * The status of a node, which any thread may read without waiting for the Raft thread. That thread updates it ten times
  * a second and on every change of role.
  */
 public final class PublishedStatus {
@@ -84,7 +84,7 @@ public final class PublishedStatus {
         return obstacle == null ? List.of() : List.of(obstacle);
     }
 
-    /** Whether the known leader may be outdated: the raft thread is stalled, or this node leads and commits nothing. */
+    /** Whether the known leader may be outdated: the Raft thread is stalled, or this node leads and commits nothing. */
     private boolean outdated(Facts f, long now) {
         return !lifecycle.isClosing()
                 && (source.ongoingStallMillis(now) > 0 || f.stuckMillis() > Readiness.PATIENCE_MILLIS);

@@ -29,7 +29,7 @@ final class StateHashes {
         this.source = source;
     }
 
-    /** Any thread may call this. */
+    /** Thread-safe. */
     StateHash newest() {
         return newest;
     }

@@ -15,19 +15,19 @@ public interface StatusSource {
     /** The log and the disk that holds it. */
     record Storage(long snapshotIndex, long snapshotTerm, long logBytes, DiskFigures disk) {}
 
-    /** On the raft thread. */
+    /** Called on the Raft thread. */
     Facts facts(long now);
 
-    /** Whether this member knows a leader other than itself. On the raft thread. */
+    /** Whether this member knows a leader other than itself. Called on the Raft thread. */
     boolean followsLeader();
 
-    /** Makes a linearizable read, as a caller would. On the raft thread. */
+    /** Makes a linearizable read, as a caller would. Called on the Raft thread. */
     void probeLeader(CompletableFuture<Void> answer, long deadline, long now);
 
-    /** The applied state. On the raft thread. */
+    /** The applied state. Called on the Raft thread. */
     QueueState state();
 
-    /** Hashes the state on another thread, while nothing is applied. Called, and calls back, on the raft thread. */
+    /** Hashes the state on another thread, while nothing is applied. Called, and calls back, on the Raft thread. */
     void hashInBackground(BiConsumer<Long, @Nullable Throwable> done);
 
     LocalNode self();
@@ -36,7 +36,7 @@ public interface StatusSource {
 
     long nanoTime();
 
-    /** How long the raft thread has not run, if that makes the node unresponsive; else 0. */
+    /** How long the Raft thread has not run, if that makes the node unresponsive; else 0. */
     long ongoingStallMillis(long now);
 
     /** Whether the cluster has yet to record this node's new address. */
