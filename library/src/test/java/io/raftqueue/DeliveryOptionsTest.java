@@ -98,6 +98,6 @@ class DeliveryOptionsTest {
     void whoPassesOnTheHeadersOfAGroupedMessageReadsHowToKeepItsGroup() {
         assertThatThrownBy(() -> SendOptions.none().header(":group", "customer-42"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("leave it out, and give a group by group(message.group())");
+                .hasMessageContaining("omit it, and set a group with group(message.group())");
     }
 }

@@ -102,7 +102,7 @@ class RaftNodeBuilderTest {
     void othersNeedAnIdAndAnAddress() {
         assertThatThrownBy(() -> builder().id(null))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("if it comes from the environment");
+                .hasMessageContaining("if it comes from an environment variable");
         assertThatThrownBy(() -> builder().bootstrap().start()).hasMessageStartingWith("id is not set: bootstrap()");
         assertThatThrownBy(() -> builder().id("n1").awaitJoin().start())
                 .hasMessageStartingWith("raftAddress is not set: awaitJoin()");
@@ -186,7 +186,7 @@ class RaftNodeBuilderTest {
     @Test
     void membersAreCheckedOneByOne() {
         assertThatThrownBy(() -> builder().members()).hasMessageStartingWith("members has 0 entries");
-        assertThatThrownBy(() -> builder().members("a:1")).hasMessageContaining("each is id=host:port");
+        assertThatThrownBy(() -> builder().members("a:1")).hasMessageContaining("each entry must be id=host:port");
         assertThatThrownBy(() -> builder().members("a=h:1", "a=h:2")).hasMessageContaining("twice");
         assertThatThrownBy(() -> builder().members("a=h:1", "b=h:1")).hasMessageContaining("twice");
         assertThatThrownBy(

@@ -129,7 +129,7 @@ class ClientInServiceTest {
                 client().token(token + "\n" + token).timeout(SOON).open()) {
             assertThatThrownBy(() -> orders(client).send("one"))
                     .isInstanceOf(NoLeaderException.class)
-                    .hasMessageContaining("line break")
+                    .hasMessageContaining("contains whitespace")
                     .hasMessageNotContaining(token);
         }
     }

@@ -77,7 +77,7 @@ class NumberedRequestTest {
     void aFullTableOfKeysIsAsFinalAsAFullQueue() throws IOException {
         lone.replica.nextResult.set(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
         assertThat(request("POST /queues/orders/messages", SESSION, "1", "a").text())
-                .contains("not-applied:queue-full", "no more keys");
+                .contains("not-applied:queue-full", "limit on idempotency keys");
     }
 
     @Test

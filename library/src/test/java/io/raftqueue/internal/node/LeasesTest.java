@@ -217,7 +217,7 @@ class LeasesTest {
 
         lone.replica.passTime(LONG);
         queue.send("time passes with it");
-        assertThat(queue.deadLetters().browse(1).get(0).error()).contains("lease ran out");
+        assertThat(queue.deadLetters().browse(1).get(0).error()).contains("lease expired");
     }
 
     @Test
@@ -321,7 +321,7 @@ class LeasesTest {
         assertThat(queue.send("a", SendOptions.none().key("order-1"))).isEqualTo(first);
         assertThatThrownBy(() -> queue.send("b", SendOptions.none().key("order-1")))
                 .isInstanceOf(KeyReusedException.class)
-                .hasMessageContaining("within the window of 10m");
+                .hasMessageContaining("within the deduplication window of 10m");
         assertThat(queue.sendAll(
                         List.of("a", "b"),
                         payload -> SendOptions.none().key(payload.equals("a") ? "order-1" : "order-2")))

@@ -162,7 +162,7 @@ class PutBackTest {
         await().until(() -> lone.node.queues().get(0).inFlight() == 1);
         assertThatThrownBy(() -> queue.withTimeout(Duration.ofMillis(300)).poll())
                 .isInstanceOf(StorageFullException.class)
-                .hasMessageContaining("on their way back")
+                .hasMessageContaining("are being returned")
                 .hasMessageContaining("no room");
         replica.full(false);
         await().until(() -> lone.node.queues().get(0).inFlight() == 0);

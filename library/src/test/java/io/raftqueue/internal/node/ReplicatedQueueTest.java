@@ -169,7 +169,7 @@ class ReplicatedQueueTest {
         assertThatThrownBy(() -> queue.sendAll(
                         List.of("x".repeat(1_000), "x".repeat(1_000), "x".repeat(1_000), "x".repeat(1_000), "y")))
                 .isInstanceOf(MessageTooLargeException.class)
-                .hasMessageContaining("none was sent");
+                .hasMessageContaining("nothing was sent");
         assertThatThrownBy(() -> queue.send("a", SendOptions.none().header("h", "x".repeat(70_000))))
                 .isInstanceOf(MessageTooLargeException.class);
         assertThat(queue.size()).isZero();

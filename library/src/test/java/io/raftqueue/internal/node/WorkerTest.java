@@ -298,7 +298,7 @@ class WorkerTest {
                     .singleElement()
                     .asString()
                     .startsWith("WARN no thread for a worker of queue orders")
-                    .contains("or subscribe with fewer");
+                    .contains("or lower its concurrency");
         }
         assertThat(handled).containsExactly("patience");
         assertThat(TimeUnit.NANOSECONDS.toMillis(asked.get(3) - asked.get(0))).isGreaterThan(300);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** What an import says of its messages is true. */
 class ImportSaysTest extends BehindProxy {
     private static final String FORGOTTEN =
-            "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"begin a new session\"}";
+            "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"start a new session\"}";
 
     private String line(String state, String payload) {
         return "{\"queue\":\"" + name + "\",\"state\":\"" + state + "\",\"id\":\"1\"," + payload + "}";

@@ -137,7 +137,7 @@ class FlakyProxyTest {
     private static Answer repeatsLate(Callable<Answer> pass) throws Exception {
         pass.call();
         String problem =
-                "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"begin a new session\"}";
+                "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"start a new session\"}";
         return new Answer(410, problem, Optional.empty());
     }
 
@@ -232,7 +232,7 @@ class FlakyProxyTest {
         assertThat(sent.code()).isEqualTo(1);
         assertThat(sent.err())
                 .startsWith("lines 1 to 1 may or may not be stored")
-                .doesNotContain("begin a new session");
+                .doesNotContain("start a new session");
     }
 
     @ParameterizedTest
