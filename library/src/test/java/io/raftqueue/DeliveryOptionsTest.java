@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What senders and workers may say, and what is refused before it is sent anywhere. */
+/** Validation of send, worker and settlement options. */
 class DeliveryOptionsTest {
     @Test
     void aMessageOfAGroupIsNotDelayed() {
@@ -93,7 +93,7 @@ class DeliveryOptionsTest {
         assertThatThrownBy(call).isInstanceOf(IllegalArgumentException.class).hasMessageStartingWith(message);
     }
 
-    /** As when a worker passes on a message with all that came with it. */
+    /** Happens when a worker forwards a message with all its headers. */
     @Test
     void whoPassesOnTheHeadersOfAGroupedMessageReadsHowToKeepItsGroup() {
         assertThatThrownBy(() -> SendOptions.none().header(":group", "customer-42"))

@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the API offers, HTTP and JMX offer too: their code calls it. Whoever adds an operation, an option or a figure gives it to
- * both, or says here why not.
+ * Checks that HTTP and JMX expose what the Java API offers, by looking at which API methods their code calls. A new
+ * operation, option or statistic must be exposed in both, or listed here with a reason.
  */
 class DoorsTest {
-    /** By reason. */
+    /** Methods, keyed by the reason for the exemption. */
     private static final Map<String, List<String>> FOR_JAVA_ONLY = Map.of(
-            "it is a form of something else that is offered",
+            "a variant of another operation that is exposed",
             List.of(
                     "RaftQueue.asBlockingQueue",
                     "RaftQueue.browse",
@@ -30,29 +30,29 @@ class DoorsTest {
                     "DeadLetters.browse",
                     "DeadLetters.delete",
                     "DeadLetters.size"),
-            "a worker is threads of a program",
+            "a worker runs on the application's threads",
             List.of("RaftQueue.subscribe"),
-            "programs for jgroups-raft call it",
+            "only programs written for jgroups-raft call it",
             List.of("RaftNode.unwrap"),
-            "both are doors of the node",
+            "HTTP and JMX already belong to a node",
             List.of("RaftQueue.node"),
-            "the status tells it, and whoever waits asks again",
+            "remote callers poll the status instead",
             List.of("RaftNode.awaitReady", "RaftQueue.awaitReady"),
-            "only the program that started the node ends it",
+            "only the program that started the node closes it",
             List.of("RaftNode.close"));
 
     private static final Map<String, List<String>> NOT_BY_HTTP = Map.of(
-            "a server answers, and calls nobody",
+            "the server makes no callbacks",
             List.of("RaftNode.addListener", "RaftNode.removeListener"),
-            "it is in the status",
+            "part of the status",
             List.of("RaftNode.id"),
-            "GET /metrics has it, by Metric",
+            "exposed by GET /metrics, through Metric",
             List.of("QueueStats.putBack"),
-            "a client has what the answer to its lease said",
+            "part of the lease response",
             List.of("Delivery.id", "Delivery.message", "Delivery.leaseRemaining", "Delivery.close"));
 
     private static final Map<String, List<String>> NOT_BY_JMX = Map.of(
-            "operators look after messages, and do not send or receive them",
+            "operators manage messages, but do not send or receive them",
             List.of(
                     "RaftQueue.send",
                     "RaftQueue.sendAll",
@@ -60,9 +60,9 @@ class DoorsTest {
                     "RaftQueue.lease",
                     "RaftQueue.ack",
                     "RaftQueue.settle"),
-            "JMX carries no streams",
+            "JMX has no streams",
             List.of("RaftNode.backup"),
-            "it is of the handle, not of the queue",
+            "a property of the handle, not of the queue",
             List.of("RaftQueue.name", "RaftQueue.withTimeout", "RaftQueue.close"));
 
     @Test
@@ -75,15 +75,15 @@ class DoorsTest {
                         Delivery.class,
                         SendOptions.class,
                         QueueStats.class))
-                .as("what HTTP does not offer: give it a route in QueueRoutes, DeliveryRoutes or AdminRoutes,"
-                        + " or say why not")
+                .as("missing from HTTP: add a route to QueueRoutes, DeliveryRoutes or AdminRoutes, or list a "
+                        + "reason")
                 .containsExactlyInAnyOrderElementsOf(names(FOR_JAVA_ONLY, NOT_BY_HTTP));
     }
 
     @Test
     void jmxOffersWhatTheApiOffers() {
         assertThat(missing("io.raftqueue.jmx", RaftNode.class, RaftQueue.class, DeadLetters.class, QueueStats.class))
-                .as("what JMX does not offer: add it to QueueMXBean or NodeMXBean, or say why not")
+                .as("missing from JMX: add it to QueueMXBean or NodeMXBean, or list a reason")
                 .containsExactlyInAnyOrderElementsOf(names(FOR_JAVA_ONLY, NOT_BY_JMX));
     }
 
@@ -94,7 +94,7 @@ class DoorsTest {
                         .filter(type -> type.getConstructorCallsToSelf().stream()
                                 .allMatch(call ->
                                         call.getOriginOwner().getPackage().equals(type.getPackage()))))
-                .as("commands that nobody can submit: offer them in RaftNode, RaftQueue or DeadLetters")
+                .as("commands that the API never submits: expose them in RaftNode, RaftQueue or DeadLetters")
                 .isEmpty();
     }
 
@@ -121,7 +121,10 @@ class DoorsTest {
         return missing;
     }
 
-    /** A call with a future is the same operation, and so is a {@link Settlement}, which does by receipt what a delivery does. */
+    /**
+     * Treats the async form of a method as the same operation, and a {@link Settlement} as the matching method of a
+     * delivery.
+     */
     private static String name(String type, String method) {
         return type.replace("Settlement", "Delivery") + "." + method.replaceFirst("Async$", "");
     }

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What fell due while all nodes were down is due at the start: for the first call, too. */
+/** Delays and TTLs that expired while all nodes were down take effect before the first call after a restart. */
 @Tag("slow")
 @Timeout(60)
 class DueAtTheStartTest {
     private static final Duration TIME = Duration.ofSeconds(1);
 
-    /** The first call may come before the leader's first tick, or after it. */
+    /** Several runs, because the first call may come before or after the leader's first tick. */
     private static final int NODES = 10;
 
     @TempDir
@@ -37,7 +37,7 @@ class DueAtTheStartTest {
                 .start();
     }
 
-    /** What the first call answers on each node, after it was down for longer than {@link #TIME}. */
+    /** Returns the result of the first call on each node, after it was down for longer than {@link #TIME}. */
     private <T> List<T> firstCalls(SendOptions options, Function<RaftQueue<String>, T> call) {
         for (int i = 0; i < NODES; i++) {
             try (RaftNode node = start(i)) {
@@ -55,7 +55,7 @@ class DueAtTheStartTest {
         return answers;
     }
 
-    /** A program that starts, works until the queue is empty, and ends. */
+    /** The case of a batch job that starts, drains the queue and exits. */
     @Test
     void theFirstPollHasTheMessageWhoseDelayIsOver() {
         assertThat(firstCalls(SendOptions.none().delay(TIME), RaftQueue::poll)).containsOnly("job");

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The metrics library of a program has what the node has. */
+/** {@link Metric#follow} keeps an application's metrics registry in sync with the node. */
 class MetricTest {
     private final Map<String, Metric> registry = new ConcurrentSkipListMap<>();
 
@@ -58,7 +58,7 @@ class MetricTest {
                         Map.Entry::getKey, each -> each.getValue().counter(), (a, b) -> a, TreeMap::new));
     }
 
-    /** As GET /metrics prints them. */
+    /** The names and types that GET /metrics reports. */
     private static Map<String, Boolean> names(RaftNode node) {
         return Metric.of(node.status(), node.queues()).stream()
                 .collect(Collectors.toMap(

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What can be had from a directory whose node does not run. */
+/** Reading the data directory of a stopped node. */
 class NodeDirectoryTest {
     @TempDir
     Path directory;
@@ -91,7 +91,7 @@ class NodeDirectoryTest {
         assertThatThrownBy(() -> NodeDirectory.at(directory).contents()).hasMessageContaining("is damaged");
     }
 
-    /** Changes the text where it is in the log. */
+    /** Corrupts this text in the log. */
     private void damage(String text) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.filter(f -> f.toString().endsWith(".seg")).toList()) {

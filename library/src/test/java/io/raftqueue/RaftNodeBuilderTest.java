@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the builders accept, and how they say what they do not. */
+/** Validation and error messages of the builders. */
 class RaftNodeBuilderTest {
     @TempDir
     Path directory;
@@ -159,7 +159,10 @@ class RaftNodeBuilderTest {
                 .hasMessageStartingWith("id \"" + id + "\" is not usable");
     }
 
-    /** It would be another one on the disk, and the next start would find a stranger's directory. */
+    /**
+     * An unpaired surrogate would be stored as another character, so the next start would not recognize its own
+     * directory.
+     */
     @Test
     void halfACharacterIsInNoId() {
         assertThatThrownBy(() -> builder().id("node\ud83d")).isInstanceOf(IllegalArgumentException.class);
@@ -176,7 +179,7 @@ class RaftNodeBuilderTest {
         assertThat(directory).isEmptyDirectory();
     }
 
-    /** Directories and clusters have such ids. */
+    /** Existing directories and clusters have such ids. */
     @ParameterizedTest
     @ValueSource(strings = {"node01", "app@host:1", "lager-süd", "a/b"})
     void idsThatWereUsableStayUsable(String id) {

@@ -24,7 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The rooms of the library: who may know whom, and what the deterministic rooms must do without. */
+/**
+ * The library's architecture: allowed dependencies between packages, and what the deterministic packages must not use.
+ */
 class RoomsTest {
     private static final String API = "io.raftqueue";
     private static final String INNER = "io.raftqueue.internal.";
@@ -36,7 +38,7 @@ class RoomsTest {
     static final JavaClasses CLASSES = new ClassFileImporter()
             .importUrl(RaftQueue.class.getProtectionDomain().getCodeSource().getLocation());
 
-    /** Room, then whatever it may use beside itself, the JDK and jspecify. */
+    /** Each package, followed by what it may depend on besides itself, the JDK and annotations. */
     static Stream<Arguments> rooms() {
         return Stream.of(
                 room("io.raftqueue.codec..", "com.fasterxml.jackson..", "org.slf4j.."),
@@ -329,7 +331,7 @@ class RoomsTest {
                 .check(CLASSES);
     }
 
-    /** Whoever adds a message sees to it where it arrives, or it would be dropped there without a word. */
+    /** A peer message without a handler would be dropped silently. */
     @Test
     void everyMessageBetweenMembersIsSeenTo() {
         Stream<String> seenTo = CLASSES.stream()
@@ -368,7 +370,7 @@ class RoomsTest {
                 .check(CLASSES);
     }
 
-    /** They start a thread of the JDK that never ends, and keeps the class loader of an undeployed application. */
+    /** These methods start a JDK thread that never exits and pins the class loader of an undeployed application. */
     @Test
     void noTimerOfTheJdkIsUsed() {
         noClasses()
@@ -399,7 +401,7 @@ class RoomsTest {
 
     @Test
     void deterministicRoomsIterateInAKnownOrder() {
-        // Set.of, Map.of and their copies iterate in an order salted anew in each JVM; empty ones are harmless.
+        // The iteration order of Set.of, Map.of and their copies differs between JVM runs; empty ones are harmless.
         noClasses()
                 .that()
                 .resideInAnyPackage(DETERMINISTIC)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Short programs as users write them. The examples of the pages and of the Javadoc are run by JavaSnippetsTest. */
+/** Short programs as users write them. JavaSnippetsTest runs the examples in the manual and the Javadoc. */
 @Timeout(180)
 class SnippetsTest {
     @TempDir
@@ -58,7 +58,7 @@ class SnippetsTest {
                     .isEqualTo(JoinOutcome.VOTER);
             orders.send(new Order("A-1", 990));
             mails.send("shipped");
-            orders.close(); // a handle; the node goes on
+            orders.close(); // closes only the handle
             assertThat(second.queue("orders", Order.class).take()).isEqualTo(new Order("A-1", 990));
             assertThat(second.queue("mails", PayloadCodec.string()).take()).isEqualTo("shipped");
         }
@@ -75,7 +75,7 @@ class SnippetsTest {
             mails.send("received A-1");
             assertThat(node.queues()).extracting(QueueStats::depth).containsExactly(1L, 1L);
             assertThat(node.status().ready()).isTrue();
-            mails.close(); // a handle; the node goes on
+            mails.close(); // closes only the handle
             assertThat(mails.node()).isSameAs(node);
             assertThat(orders.size()).isEqualTo(1);
         }

@@ -4,8 +4,8 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 
 /**
- * One of any number of instances of a service. It is no node, but a client of the three nodes of the README: it takes an order,
- * and ships what any instance took, four orders at a time. Start and stop as many as you like.
+ * One of any number of instances of a service, as a client of the README's three nodes. It sends an order, and ships
+ * the orders of all instances, four at a time. Start and stop as many as you like.
  *
  * <pre>java -cp examples/target/examples.jar io.raftqueue.examples.Instance [HOST:PORT,HOST:PORT]</pre>
  */
@@ -27,7 +27,7 @@ public final class Instance {
                 Worker worker =
                         orders.subscribe(AT_A_TIME, order -> System.out.println("shipped " + order.payload()))) {
             System.out.println("took order " + orders.send(new Order("A-1", 990)));
-            worker.join(); // until SIGTERM or Ctrl-C: then running handlers finish
+            worker.join(); // until SIGTERM or Ctrl-C, after which running handlers finish
         }
     }
 }

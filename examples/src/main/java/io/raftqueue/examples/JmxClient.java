@@ -47,21 +47,21 @@ public final class JmxClient {
                     jvm.detach();
                     beans += connect(address);
                 } catch (AttachNotSupportedException | IOException e) {
-                    System.out.println("JVM " + descriptor.id() + " cannot be looked into: " + e.getMessage());
+                    System.out.println("JVM " + descriptor.id() + " cannot be inspected: " + e.getMessage());
                 }
             }
         }
         return beans;
     }
 
-    @SuppressWarnings("BanJNDI") // the user gives the address
+    @SuppressWarnings("BanJNDI") // the address comes from the user
     private static int connect(String url) throws IOException, JMException {
         try (var connector = JMXConnectorFactory.connect(new JMXServiceURL(url))) {
             return print(connector.getMBeanServerConnection());
         }
     }
 
-    /** Prints the beans of a JVM and counts them. */
+    /** Prints the MBeans of a JVM and returns their number. */
     static int print(MBeanServerConnection jvm) throws IOException, JMException {
         Set<ObjectName> names = jvm.queryNames(new ObjectName("io.raftqueue:*"), null);
         for (ObjectName name : names.stream()

@@ -14,14 +14,14 @@ import java.sql.Statement;
 import java.time.Duration;
 
 /**
- * Writes a row into a database and sends a message about it. Neither is lost or doubled when the process crashes.
+ * The transactional outbox pattern: writes a row to a database and sends a message about it.
  *
  * <ol>
- *   <li>One transaction writes the order, and the message into a table, the outbox.
- *   <li>The program sends each message of the outbox with the row's number as its key, and then deletes the row. After
- *       a crash in between, it sends the message again, and the queue recognizes the key.
- *   <li>The receiver writes its result and the message's id in one transaction, and then acknowledges. After a crash in
- *       between, the message is delivered again, and the id is already there.
+ * <li>One transaction writes the order, and writes the message to an outbox table.
+ * <li>The program sends each outbox row with the row's id as its idempotency key, and then deletes the row. After a
+ *     crash in between, it sends the message again, and the queue deduplicates it.
+ * <li>The consumer writes its result and the message id in one transaction, and then acknowledges. After a crash in
+ *     between, the message is redelivered, and the consumer finds the id.
  * </ol>
  *
  * <pre>java -cp examples/target/examples.jar io.raftqueue.examples.Outbox [DIRECTORY]</pre>
@@ -58,14 +58,14 @@ public final class Outbox {
         shop.commit();
     }
 
-    /** Writes the order and the message about it: both or neither. */
+    /** Writes the order and its outbox message atomically. */
     static void takeOrder(Connection shop, String customer) throws SQLException {
         update(shop, "insert into orders(customer) values (?)", customer);
         update(shop, "insert into outbox(text) values (?)", "Dear " + customer + ", your order is here.");
         shop.commit();
     }
 
-    /** Sends the messages of the outbox. After a crash at any point, it can be called again. */
+    /** Sends the messages in the outbox. Safe to call again after a crash at any point. */
     static void sendOutbox(Connection shop, RaftQueue<String> mails) throws SQLException {
         try (Statement sql = shop.createStatement();
                 ResultSet rows = sql.executeQuery("select id, text from outbox order by id")) {
@@ -77,7 +77,7 @@ public final class Outbox {
         shop.commit();
     }
 
-    /** Handles one message. Returns false if there is none. A message that is delivered twice is written once. */
+    /** Handles one message idempotently. Returns false if there is none. */
     static boolean readMail(Connection shop, RaftQueue<String> mails) throws SQLException, InterruptedException {
         try (Delivery<String> mail = mails.lease(Duration.ZERO)) {
             if (mail == null) {

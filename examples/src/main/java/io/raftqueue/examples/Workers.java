@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Handles eight orders at a time, by writing a file for each, and loses none. On SIGTERM, the running handlers finish.
- * After kill -9, the orders that they had begun are delivered again.
+ * Handles eight orders at a time by writing a file for each. On SIGTERM, running handlers finish. After kill -9, the
+ * orders in progress are redelivered.
  *
  * <pre>java -cp examples/target/examples.jar io.raftqueue.examples.Workers [DIRECTORY]</pre>
  */
@@ -33,14 +33,11 @@ public final class Workers {
                         .standalone()
                         .start();
                 Worker worker = orders.subscribe(AT_A_TIME, workers::ship)) {
-            worker.join(); // until SIGTERM or Ctrl-C: then running handlers finish
+            worker.join(); // until SIGTERM or Ctrl-C, after which running handlers finish
         }
     }
 
-    /**
-     * When this returns, the order is acknowledged. If it throws, the order is delivered again later. Shipping one
-     * twice does no harm.
-     */
+    /** The order is acknowledged when this returns, and redelivered later if it throws. Shipping is idempotent. */
     private void ship(Delivery<String> order) throws IOException {
         Files.writeString(shipped.resolve(order.payload()), order.receipt(), StandardOpenOption.CREATE);
     }

@@ -7,8 +7,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Copy this into your tests: {@code @ExtendWith(ClusterExtension.class)} gives each test that has a {@link TestCluster} as a
- * parameter the same cluster of three. JUnit closes it after the last test of the class.
+ * Copy this into your tests: with {@code @ExtendWith(ClusterExtension.class)}, all tests of a class that have a
+ * {@link TestCluster} parameter share one three-node cluster. JUnit closes it after the last test.
  */
 final class ClusterExtension implements ParameterResolver {
     private static final Namespace OWN = Namespace.create(ClusterExtension.class);

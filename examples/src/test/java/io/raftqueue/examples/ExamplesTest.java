@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples do what they say. */
+/** Runs the examples. */
 class ExamplesTest {
-    /** A program that prints. */
+    /** A program whose output is captured. */
     private interface Program {
         void run() throws Exception;
     }
@@ -69,7 +69,7 @@ class ExamplesTest {
                         "left: 0");
     }
 
-    /** With output of its own, because Maven and this JVM talk to each other by what the process would inherit. */
+    /** Redirects the output, because Surefire uses this JVM's standard streams to talk to Maven. */
     private Process workers() throws IOException {
         return started(Workers.class, directory.toString());
     }
@@ -204,7 +204,7 @@ class ExamplesTest {
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("orders", PayloadCodec.string()).send("one");
 
-            // A queue shows up in JMX a moment after its first message.
+            // A queue's MBean is registered shortly after its first message.
             await().untilAsserted(() -> assertThat(
                             printedBy(() -> JmxClient.print(ManagementFactory.getPlatformMBeanServer())))
                     .contains("io.raftqueue:type=Node,node=" + node.id(), "Summary = ", "name=orders", "Depth = 1"));

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** How to test a program that uses a queue: here one that ships orders. */
+/** Shows how to test a program that uses a queue. */
 @ExtendWith(ClusterExtension.class)
 class ShippingTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);

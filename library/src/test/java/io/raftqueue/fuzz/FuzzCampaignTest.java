@@ -21,16 +21,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Jazzer on every target, guided by coverage, in processes with a small heap:
- * {@code mvn -pl library test -Dtest=FuzzCampaignTest -Dgroups=fuzz -DexcludedGroups=none -Dfuzz.seconds=60}. Each target
- * has a process of its own; {@code -Dfuzz.only=peer,vote} takes only these, and {@code -Dfuzz.together=true} puts related
- * ones into one process, which saves most of the start-up.
+ * Runs Jazzer's coverage-guided fuzzing on every target, in processes with a small heap: {@code .ci/test
+ * FuzzCampaignTest -Dfuzz.seconds=60}. Each target gets its own process. {@code -Dfuzz.only=peer,vote} selects targets,
+ * and {@code -Dfuzz.together=true} runs related targets in one process, which saves most of the startup time.
  *
- * <p>{@code -Dfuzz.seed=1} is the short form: as many inputs as a calm machine reads in the seconds, from this seed, so that
- * a loaded machine only takes longer. Mostly these are the same inputs each time, but not always: the number printed last
- * tells. The slow targets are left out.
+ * <p>{@code -Dfuzz.seed=1} is the short form: it runs as many seeded inputs as an idle machine would in the given
+ * seconds, so a loaded machine only takes longer. The inputs are usually, but not always, the same; the printed
+ * checksum shows it. Slow targets are skipped.
  *
- * <p>What it finds is put into {@code target/fuzz-findings}; cured, it belongs to the files of {@link FuzzRegressionTest}.
+ * <p>Findings are written to {@code target/fuzz-findings}. Once fixed, they belong in the corpus of
+ * {@link FuzzRegressionTest}.
  */
 @Tag("fuzz")
 class FuzzCampaignTest {
@@ -78,7 +78,7 @@ class FuzzCampaignTest {
                 .start();
         try {
             assertThat(jazzer.waitFor(SECONDS + (long) SECONDS_FOR_START_AND_END, TimeUnit.SECONDS))
-                    .as("%s ends by itself: %s", names, finding(said))
+                    .as("%s terminates: %s", names, finding(said))
                     .isTrue();
         } finally {
             jazzer.destroyForcibly().waitFor();
@@ -89,20 +89,18 @@ class FuzzCampaignTest {
                 .isZero();
         String output = Files.readString(said, StandardCharsets.UTF_8);
         Matcher done = last("#\\d+\\s+DONE\\s+cov: (\\d+) ft: \\d+ corp: \\d+", output);
-        assertThat(Integer.parseInt(done.group(1)))
-                .as("places reached by %s", names)
-                .isGreaterThan(10);
+        assertThat(Integer.parseInt(done.group(1))).as("coverage of %s", names).isGreaterThan(10);
         System.out.printf("fuzz: %s%n", done.group().replaceAll("\\s+", " "));
         for (String name : names) {
             Matcher tried = last("tried " + name + ": (\\d+) inputs, [0-9a-f]+", output);
             System.out.printf("fuzz: %s, no finding%n", tried.group());
             assertThat(Integer.parseInt(tried.group(1)))
-                    .as("inputs tried on %s, with the good ones", name)
+                    .as("inputs tried on %s, including the seeds", name)
                     .isGreaterThanOrEqualTo(seeds.get(name));
         }
     }
 
-    /** How long it goes on; by the clock it never meets the same inputs twice. */
+    /** Returns the flags that bound the run: by time, which is not reproducible, or by the number of inputs. */
     private static List<String> howLong(List<String> names) {
         if (SEED == 0) {
             return List.of("-max_total_time=" + SECONDS);
@@ -111,7 +109,7 @@ class FuzzCampaignTest {
                 .filter(g -> g.names().containsAll(names))
                 .findFirst()
                 .orElseThrow();
-        // What libFuzzer does every few seconds depends on the clock: it is left out.
+        // libFuzzer's periodic corpus reload depends on the clock, so it is disabled.
         return List.of("-seed=" + SEED, "-runs=" + (long) SECONDS * group.inputsPerSecond(), "-reload=0");
     }
 
@@ -120,7 +118,7 @@ class FuzzCampaignTest {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx256m");
         command.add("-XX:+UseSerialGC");
-        command.add("-XX:TieredStopAtLevel=1"); // most of these few seconds would go into compiling otherwise
+        command.add("-XX:TieredStopAtLevel=1"); // otherwise JIT compilation takes most of these few seconds
         command.add("-XX:+EnableDynamicAgentLoading");
         command.add("-D" + Fuzzer.TARGETS + "=" + String.join(",", names));
         command.add("-cp");
@@ -160,12 +158,12 @@ class FuzzCampaignTest {
         while (matcher.find()) {
             start = matcher.start();
         }
-        assertThat(start).as("%s in what Jazzer said: %s", pattern, output).isNotNegative();
+        assertThat(start).as("%s in Jazzer's output: %s", pattern, output).isNotNegative();
         matcher.find(start);
         return matcher;
     }
 
-    /** What Jazzer tells of a finding, or the end of what it said. */
+    /** Returns Jazzer's report of a finding, or the end of its output. */
     private static String finding(Path said) throws IOException {
         List<String> lines = Files.readAllLines(said, StandardCharsets.UTF_8);
         int from = Math.max(0, lines.size() - LINES_OF_A_FINDING);

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every target on its good inputs, on a few hundred seeded mutations of them, and on all that was ever found: the files in
- * {@code src/test/resources/fuzz/<target>}. {@link FuzzCampaignTest} is what finds more.
+ * Runs every target on its seeds, on a few hundred seeded mutations of them, and on all past findings in
+ * {@code src/test/resources/fuzz/<target>}. {@link FuzzCampaignTest} searches for new ones.
  */
 class FuzzRegressionTest {
     private static final int MUTATIONS = Integer.getInteger("fuzz.mutations", 300);
@@ -36,11 +36,11 @@ class FuzzRegressionTest {
     void holds(String name) throws IOException, URISyntaxException {
         FuzzTarget target = FuzzTargets.named(name);
         List<byte[]> known = new ArrayList<>(target.seeds());
-        assertThat(known).as("good inputs of %s", name).isNotEmpty();
+        assertThat(known).as("seeds of %s", name).isNotEmpty();
         for (byte[] seed : known) {
-            target.takes(seed); // once before it is measured: it loads classes
+            target.takes(seed); // loads classes before allocation is measured
             assertThat(read(name, target, seed))
-                    .as("a good input of %s is taken", name)
+                    .as("a seed of %s is accepted", name)
                     .isTrue();
         }
         for (byte[] found : found(name)) {

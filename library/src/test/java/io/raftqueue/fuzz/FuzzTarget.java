@@ -5,23 +5,23 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** A reader of bytes that may be anything, and what must hold whatever they are. */
+/** A parser of untrusted bytes, with the properties that must hold for any input. */
 public interface FuzzTarget {
-    /** Inputs to begin with: what the reader takes on a good day. */
+    /** Returns valid inputs to start from. */
     List<byte[]> seeds();
 
     /**
-     * Gives the input to the reader. True if it was taken and what came out is true to it; false if it was refused in the
-     * documented way. Everything else is thrown: whatever leaves here is a finding.
+     * Parses the input. Returns true if it was accepted and the result matches it, and false if it was rejected in the
+     * documented way. Any exception is a finding.
      */
     boolean takes(byte[] input);
 
-    /** What one reading may allocate at most: no length is believed before the bytes are there. */
+    /** The allocation limit for one parse: a length field must not be trusted before its bytes have been read. */
     default long mostAllocated(int length) {
         return (1L << 20) + 256L * length;
     }
 
-    /** A format with one spelling for each value: what is read is written again as it was. */
+    /** A target for a canonical format: decoding and encoding must reproduce the input. */
     static FuzzTarget codec(
             List<byte[]> seeds, UnaryOperator<byte[]> readAndWrite, Class<? extends RuntimeException> refusal) {
         return new FuzzTarget() {
@@ -44,7 +44,7 @@ public interface FuzzTarget {
                 if (!Arrays.equals(again, input)) {
                     HexFormat hex = HexFormat.of();
                     throw new AssertionError(
-                            hex.formatHex(input) + " was read, but is written as " + hex.formatHex(again));
+                            hex.formatHex(input) + " was accepted, but encodes as " + hex.formatHex(again));
                 }
                 return true;
             }

@@ -13,14 +13,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Everything here that reads bytes from a disk or from the network. */
+/** All parsers of bytes from the disk or the network. */
 final class FuzzTargets {
     private FuzzTargets() {}
 
     /**
-     * Readers that take about as long as each other, and so can share a process.
+     * Targets of similar speed, which can share a process.
      *
-     * @param inputsPerSecond about as many are read in a second by a process that has begun; 0 if hardly any
+     * @param inputsPerSecond the approximate rate of a warm process; 0 for very slow targets
      */
     record Group(Map<String, Supplier<FuzzTarget>> targets, int inputsPerSecond) {
         List<String> names() {

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * What Jazzer calls: one input for the target named by the system property {@value #TARGETS}. There may be several, with
- * commas between them; then the first byte of an input chooses.
+ * Jazzer's entry point: passes one input to the target named by the system property {@value #TARGETS}. With a
+ * comma-separated list of targets, the first byte of the input selects one.
  */
 public final class Fuzzer {
     static final String TARGETS = "fuzz.targets";
@@ -36,7 +36,11 @@ public final class Fuzzer {
     public static void fuzzerInitialize() {
         for (String name : System.getProperty(TARGETS, "").split(",")) {
             Running running = new Running(name);
-            running.target.seeds().forEach(running.target::takes); // loads classes, whose bytes are not the input's
+            running.target
+                    .seeds()
+                    .forEach(
+                            running.target
+                                    ::takes); // loads classes, so that this is not counted as the input's allocation
             RUNNING.add(running);
         }
     }
@@ -67,7 +71,7 @@ public final class Fuzzer {
         }
     }
 
-    /** The input as Jazzer keeps it in the corpus of these targets. */
+    /** Returns the input in the corpus format for these targets. */
     static byte[] inCorpus(List<String> names, String name, byte[] input) {
         if (names.size() == 1) {
             return input;
@@ -78,7 +82,7 @@ public final class Fuzzer {
         return chosen;
     }
 
-    /** Reads within the bounds of the target; true if the input was taken. */
+    /** Parses the input within the target's allocation limit; returns whether it was accepted. */
     static boolean read(FuzzTarget target, byte[] input) {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long most = target.mostAllocated(input.length);
@@ -89,7 +93,7 @@ public final class Fuzzer {
             if (allocated <= most) {
                 return taken;
             }
-            // A first reading may load classes, and instrumenting them is paid here; the input's own part comes again.
+            // The first attempt may load and instrument classes; only the input's own allocation recurs.
             if (reading == READINGS) {
                 throw new AssertionError(
                         "reading " + input.length + " bytes allocated " + allocated + ", over " + most);

@@ -33,15 +33,15 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 
 /**
- * The library and its tests once more, beside those of this process, with some lines of the source changed. Each of the
- * lines must be there once, so that a change of the source that makes it meaningless is noticed.
+ * Loads a second copy of the library and its tests, with mutations applied to the source. Each mutated text must occur
+ * exactly once, so that a refactoring cannot silently disable a mutant.
  */
 final class ChangedLibrary extends URLClassLoader {
     private static final Path SOURCES = Path.of("src/main/java/io/raftqueue/internal");
 
     private final Map<String, byte[]> changed = new HashMap<>();
 
-    /** Some words of a source file, and what stands there instead. */
+    /** Replaces the text {@code from} in a source file with {@code to}. */
     record Change(String file, String from, String to) {}
 
     private ChangedLibrary(List<URL> own) {
@@ -63,7 +63,7 @@ final class ChangedLibrary extends URLClassLoader {
                     ? texts.get(change.file)
                     : Files.readString(SOURCES.resolve(change.file + ".java"));
             assertThat(text.split(Pattern.quote(change.from), -1))
-                    .as("\"%s\" is in %s once", change.from, change.file)
+                    .as("\"%s\" occurs exactly once in %s", change.from, change.file)
                     .hasSize(2);
             texts.put(change.file, text.replace(change.from, change.to));
         }
@@ -88,7 +88,9 @@ final class ChangedLibrary extends URLClassLoader {
         }
     }
 
-    /** Runs one test on the changed library, as {@code node.PutBackTest#itsMethod}, with all its parameters. */
+    /**
+     * Runs one test, such as {@code node.PutBackTest#itsMethod}, with all its parameters against the mutated library.
+     */
     List<Failure> failures(String name) throws ClassNotFoundException {
         int end = name.indexOf('#');
         Class<?> test = loadClass("io.raftqueue.internal." + name.substring(0, end));
@@ -110,7 +112,7 @@ final class ChangedLibrary extends URLClassLoader {
                     .execute(
                             LauncherDiscoveryRequestBuilder.request()
                                     .selectors(selected)
-                                    // Whoever expects a failure says how long to wait for it.
+                                    // Keeps the short timeout that the caller has set.
                                     .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "false")
                                     .build(),
                             summary);
@@ -121,7 +123,7 @@ final class ChangedLibrary extends URLClassLoader {
         return summary.getSummary().getFailures();
     }
 
-    /** Its own classes come from here, not from the parent. */
+    /** Loads the project's classes itself instead of delegating to the parent. */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
         if (!name.startsWith("io.raftqueue.")) {

@@ -20,20 +20,24 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cures that no simulated cluster reaches, or would not miss, each switched off in the source: the test that is named must
- * fail then. What simulations notice is in {@link io.raftqueue.internal.replica} and {@link io.raftqueue.internal.consensus}.
+ * Mutation tests for fixes that no simulation covers: each mutant disables one fix in the source, and the named test
+ * must then fail. The mutants that simulations detect are in {@link io.raftqueue.internal.replica} and
+ * {@link io.raftqueue.internal.consensus}.
  */
 @Tag("campaign")
 class CuresOfTheNodeTest {
-    /** Some are a matter of which thread comes first. */
+    /** Some mutants only show under certain thread interleavings. */
     private static final int RUNS = 20;
 
-    /** Named by what goes wrong then. */
+    /** Each is named after the defect that it introduces. */
     enum Mutant {
         MESSAGES_ARE_READ_WHERE_HANDLERS_BLOCK(
                 "node.PutBackTest#messagesAreReadAtOnceThoughAllHandlersAreBusy",
                 change("node/ReplicatedNode", "threads.readers(),", "threads,"),
-                change("node/CallbackThreads", "MOST_MORE = 256;", "MOST_MORE = 0;")), // else they are read late
+                change(
+                        "node/CallbackThreads",
+                        "MOST_MORE = 256;",
+                        "MOST_MORE = 0;")), // otherwise extra threads read them late
         NOTHING_BOUNDS_WHAT_WAITS_FOR_HANDLERS(
                 "node.PutBackTest#noMoreIsTakenThanThereIsMemoryFor",
                 change(
@@ -165,7 +169,7 @@ class CuresOfTheNodeTest {
     @ParameterizedTest
     @EnumSource
     void isNoticed(Mutant mutant) throws IOException, ClassNotFoundException {
-        Awaitility.setDefaultTimeout(Duration.ofSeconds(2)); // what does not come is what they wait for
+        Awaitility.setDefaultTimeout(Duration.ofSeconds(2)); // a timeout is the expected failure here
         try (ChangedLibrary library = ChangedLibrary.with(mutant.changes)) {
             List<Failure> failures = List.of();
             for (int run = 0; run < RUNS && failures.isEmpty(); run++) {
@@ -176,7 +180,7 @@ class CuresOfTheNodeTest {
         }
     }
 
-    /** Else it would be no wonder that they fail. */
+    /** The control: without a mutation, the same tests pass. */
     @Test
     void withoutAChangeAllTestsPass() throws IOException, ClassNotFoundException {
         try (ChangedLibrary library = ChangedLibrary.with(List.of())) {

@@ -5,16 +5,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** A free address on loopback in the place of each address that a page names, always the same for the same one. */
+/** Maps each address in a page to a free loopback address, consistently. */
 public final class FreeAddresses {
-    /** The hosts and ports that examples use. Without a host, which means all interfaces, it is loopback here, too. */
+    /** The hosts and ports that examples use. An address without a host is mapped to loopback too. */
     private static final Pattern ADDRESS =
             Pattern.compile("\\b(?:localhost|host\\d|app\\d|127\\.0\\.0\\.1):(3\\d{3})\\b"
                     + "|(?<==):(3\\d{3})\\b|(?<=port=)(9010)\\b");
 
     private final Map<String, Integer> ports = new LinkedHashMap<>();
 
-    /** The text with addresses that can be used now. */
+    /** Replaces the addresses in the text with free ones. */
     public String free(String text) {
         return ADDRESS.matcher(text).replaceAll(found -> {
             int free = ports.computeIfAbsent(found.group(), each -> FreePorts.one());
@@ -22,7 +22,7 @@ public final class FreeAddresses {
         });
     }
 
-    /** The text with the addresses of the page again. */
+    /** Reverses {@link #free}. */
     public String asInThePage(String text) {
         String shown = text;
         for (Map.Entry<String, Integer> each : ports.entrySet()) {

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every Java example of the pages is compiled and run, with other addresses and directories. Those of the Javadoc, which show
- * parts of the same, are compiled.
+ * Compiles and runs every Java example in the manual, with substituted addresses and directories. Javadoc examples are
+ * only compiled.
  */
 @Tag("slow")
 class JavaSnippetsTest {
@@ -60,7 +60,7 @@ class JavaSnippetsTest {
                         () -> run(example, classes.loadClass(getClass().getPackageName() + "." + name(example)))));
     }
 
-    /** The programs in {@code examples}, whose own tests run what a page shows of them. */
+    /** Returns the source of the Spring Boot example, whose own tests cover the excerpts in the manual. */
     private static String programs() throws IOException {
         var all = new StringBuilder();
         try (Stream<Path> files = Files.walk(Page.ROOT.resolve("examples/spring-boot/src/main"))) {
@@ -123,7 +123,7 @@ class JavaSnippetsTest {
         return classes;
     }
 
-    /** On one node, or on three at the same time if the example asks which one it is. */
+    /** Runs on one node, or concurrently on three if the example reads its node id from the environment. */
     private void run(Page.Block example, Class<?> program) throws Exception {
         List<String> nodes =
                 example.text().contains("getenv") ? List.of("node01", "node02", "node03") : List.of("node01");

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Where the pages point to. */
+/** Checks the links in the manual. */
 class LinksTest {
     @Test
     void everyLinkLeadsSomewhere() throws Exception {

@@ -20,7 +20,7 @@ class NamesTest {
     private static final Pattern TESTS = Pattern.compile("\\.ci/test ([A-Za-z][\\w,#]+)");
     private static final Pattern PROPERTIES = Pattern.compile("-D([a-z][a-z.]+)(?:=|\\b)");
 
-    /** Two words or more, or one in backticks, or one at the left of a picture. */
+    /** CamelCase with two or more words, or a single word in backticks or at the left edge of a diagram. */
     private static final Pattern CLASSES = Pattern.compile("(?<![\\w.])((?:[A-Z][a-z]+){2,})(?![\\w.])"
             + "|(?<=`)([A-Z]\\w*[a-z]\\w*)(?=`)"
             + "|(?<=^ {8})([A-Z][a-z]\\w+)(?= {2,})");
@@ -45,7 +45,7 @@ class NamesTest {
         }
     }
 
-    /** What a pattern finds, with where it stands. */
+    /** Returns each match with its location. */
     private static Map<String, String> named(Pattern pattern, List<Page> pages) {
         Map<String, String> found = new HashMap<>();
         for (Page page : pages) {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /** One Markdown page of the project. */
 public record Page(Path file, List<String> lines) {
-    /** The project's folder, from that of this module. */
+    /** The project's root directory. */
     public static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
     private static final Pattern FENCE = Pattern.compile("```(\\w*)");
@@ -22,12 +22,12 @@ public record Page(Path file, List<String> lines) {
     private static final Pattern LINK = Pattern.compile("\\[[^\\]]*]\\(([^)\\s]+)\\)");
 
     /**
-     * A block of code.
+     * A fenced code block.
      *
-     * @param language the word behind its fence, may be empty
-     * @param line where its first line stands in the page, from 1
-     * @param shows the block that follows it without a line between, or an empty text: what it prints
-     * @param isShown whether it is such a block itself
+     * @param language the info string of its fence; may be empty
+     * @param line the number of its first line, from 1
+     * @param output the expected output: the block that immediately follows, or an empty string
+     * @param isOutput whether this block is the expected output of the previous one
      */
     public record Block(Page page, String language, int line, String text, String shows, boolean isShown) {
         @Override
@@ -112,7 +112,7 @@ public record Page(Path file, List<String> lines) {
         return lines.subList(fence + 1, end(fence)).stream().collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** The body rows of the tables below each of these headings, up to the next heading. */
+    /** Returns the body rows of the tables under these headings, up to the next heading. */
     public List<List<String>> tables(String... headings) {
         return Stream.of(headings)
                 .flatMap(heading -> rowsBelow(heading).stream())
@@ -136,7 +136,7 @@ public record Page(Path file, List<String> lines) {
         return rows;
     }
 
-    /** What stands between backticks. */
+    /** Returns the inline code spans. */
     public static List<String> code(String text) {
         return Pattern.compile("`([^`]+)`")
                 .matcher(text)
@@ -154,7 +154,7 @@ public record Page(Path file, List<String> lines) {
         return links;
     }
 
-    /** The names by which a link reaches the headings, as forges make them. */
+    /** Returns the heading anchors, as GitHub generates them. */
     Set<String> anchors() {
         return lines.stream()
                 .filter(line -> line.matches("#+ .*"))

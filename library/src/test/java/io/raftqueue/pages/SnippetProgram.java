@@ -20,18 +20,18 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What the Java examples of the pages find around them: queues with messages, a delivery, and things to do with orders. */
+/** The context in which the manual's Java examples run: queues with messages, a delivery, and application methods. */
 public abstract class SnippetProgram {
     /** An order, as in the pages. */
     public record Order(String id, int cents) {}
 
-    /** What a worker makes of an order. */
+    /** The result of handling an order. */
     public record Invoice(String order) {}
 
     /**
-     * What the nodes of one example have in common.
+     * State shared by the nodes of one example.
      *
-     * @param worker whether the example has one that ships
+     * @param worker whether the example starts a worker
      */
     public record Surroundings(Path directory, boolean worker, CyclicBarrier allNodes, CountDownLatch shipped) {}
 
@@ -75,12 +75,12 @@ public abstract class SnippetProgram {
         return http.address();
     }
 
-    /** Stands for {@link System#getenv(String)}. */
+    /** Replaces {@link System#getenv(String)}. */
     protected final String environment(String name) {
         return Map.of("NODE", self).get(name);
     }
 
-    /** Stands for {@link Path#of}: a place of this node that is removed afterwards. */
+    /** Replaces {@link Path#of} with a temporary path of this node. */
     protected final Path place(String path) {
         Path place = surroundings.directory().resolve(self).resolve(path.replaceFirst("^/", ""));
         return path.endsWith(".pem") ? certificate(place) : place;
@@ -99,14 +99,14 @@ public abstract class SnippetProgram {
         surroundings.shipped().countDown();
     }
 
-    /** Stands for {@link Worker#join()}: all nodes stay until an order was shipped, and then are stopped. */
+    /** Replaces {@link Worker#join()}: waits until an order was shipped, then closes the worker. */
     protected final void stop(Worker worker) throws InterruptedException, BrokenBarrierException, TimeoutException {
         awaitShipping();
         worker.close();
         worker.join();
     }
 
-    /** The program around a node: one sends an order, and all stay until it is known what became of it. */
+    /** Stands in for the application: one node sends an order, and all wait until it has been shipped. */
     @SuppressWarnings("unchecked")
     protected final void serve(RaftQueue<?> queue)
             throws InterruptedException, BrokenBarrierException, TimeoutException {
@@ -123,7 +123,7 @@ public abstract class SnippetProgram {
         if (surroundings.shipped().await(30, TimeUnit.SECONDS)) {
             surroundings.allNodes().await(30, TimeUnit.SECONDS);
         } else {
-            throw new AssertionError("nobody shipped the order");
+            throw new AssertionError("the order was not shipped");
         }
     }
 }

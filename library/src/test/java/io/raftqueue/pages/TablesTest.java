@@ -26,7 +26,7 @@ import javax.management.MBeanOperationInfo;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 
-/** The tables of the pages say what the program does. */
+/** Checks the manual's reference tables against the product. */
 class TablesTest {
     @Test
     void everySettingOfAQueueStandsThereWithItsDefault() throws Exception {
@@ -85,7 +85,7 @@ class TablesTest {
         }
     }
 
-    /** The two tables follow each other; each ends with its operations. */
+    /** The node's table is followed by the queue's; each ends with its operations. */
     private static Map<String, Set<String>> beans(List<List<String>> rows) {
         Map<String, Set<String>> beans = new HashMap<>();
         String type = "Node";
@@ -101,7 +101,7 @@ class TablesTest {
         return beans;
     }
 
-    /** OpenApiTest compares the description with what is served. */
+    /** OpenApiTest compares openapi.json with the routes that are served. */
     @Test
     void everyMethodOfEachHttpPathStandsThere() throws Exception {
         Map<String, Set<String>> page = new HashMap<>();

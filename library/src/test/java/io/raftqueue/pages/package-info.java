@@ -1,5 +1,6 @@
 /**
- * The project's pages, tried: their programs are compiled and run, and the names, links and tables in them are compared with
- * the product. {@link io.raftqueue.pages.Page} reads them. The server's PagesIT runs their commands against the jar.
+ * Tests of the manual: its programs are compiled and run, and its names, links and tables are checked against the
+ * product. {@link io.raftqueue.pages.Page} parses the pages. The server's PagesIT runs their shell commands against the
+ * jar.
  */
 package io.raftqueue.pages;

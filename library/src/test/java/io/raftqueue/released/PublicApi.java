@@ -21,10 +21,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a program can use of the library, a line each: types, constructors, methods and fields with their erased types, and
- * which methods a program has to write that implements an interface.
+ * Describes the public API, one line for each type, constructor, method and field with its erased types, and for each
+ * method that an implementation of an interface must provide.
  *
- * <p>{@link #main} records a release: {@code java -cp TEST-CLASSES io.raftqueue.released.PublicApi raftqueue.jar LIBRARIES… >
+ * <p>{@link #main} records a release: {@code java -cp TEST-CLASSES io.raftqueue.released.PublicApi queue.jar >
  * library/src/test/resources/released/COMMIT-api.txt}
  */
 final class PublicApi {
@@ -45,7 +45,7 @@ final class PublicApi {
         }
     }
 
-    /** The names of the classes in packages for programs, in a jar or a folder of classes. */
+    /** Returns the names of the classes in the public packages of a jar or class directory. */
     static List<String> namesIn(Path classes) throws IOException {
         if (Files.isDirectory(classes)) {
             try (Stream<Path> files = Files.walk(classes)) {

@@ -16,11 +16,11 @@ import java.util.TreeSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A program that was written against a release compiles and runs with this one. */
+/** A program written against a release still compiles and runs. */
 class ReleasedApiTest {
     private static final String TO_WRITE = " is implemented with ";
 
-    /** Corrected on purpose: the changes say what to use instead. */
+    /** Removed on purpose; the changelog names the replacement. */
     private static final Set<String> GONE = Set.of(
             // A static key() and a key() of given options cannot both exist.
             "io.raftqueue.SendOptions static io.raftqueue.SendOptions key(java.lang.String)");
@@ -49,13 +49,11 @@ class ReleasedApiTest {
         gone.removeAll(now());
         gone.removeAll(GONE);
         assertThat(gone)
-                .as(
-                        "release %s has these, and programs use them: give them back, deprecated if they have a successor",
-                        release)
+                .as("API of release %s that is missing: restore it, deprecated if it has a successor", release)
                 .isEmpty();
     }
 
-    /** Programs implement the interfaces in their tests. */
+    /** Applications implement the interfaces in their tests. */
     @ParameterizedTest
     @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
     void whatImplementedItsInterfacesStillDoes(String release) throws Exception {
@@ -66,7 +64,7 @@ class ReleasedApiTest {
                 || !before.contains(line.substring(0, line.indexOf(TO_WRITE)) + " is an interface"));
         added.removeAll(before);
         assertThat(added)
-                .as("programs written for release %s lack these: make them default methods", release)
+                .as("abstract methods added since release %s: make them default methods", release)
                 .isEmpty();
     }
 }

@@ -33,8 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What a release stored opens whole. Each directory was written by that release, and closed in good order; those named
- * "snapshot" have one.
+ * Data written by a release opens completely. Each directory was written by that release and closed gracefully; those
+ * named "snapshot" contain one.
  */
 class ReleasedDirectoriesTest {
     record Order(String id, int cents) {}
@@ -130,7 +130,7 @@ class ReleasedDirectoriesTest {
                     .containsExactly(11L, 1L, 1L, 1L, 1L);
 
             assertThat(orders.send(new Order("A-7", 700), SendOptions.none().key("order-7")))
-                    .as("its key is known")
+                    .as("the idempotency key is remembered")
                     .isEqualTo(7);
             assertThatThrownBy(() ->
                             orders.send(new Order("B-7", 7), SendOptions.none().key("order-7")))
@@ -144,7 +144,7 @@ class ReleasedDirectoriesTest {
                     .satisfies(delayed ->
                             assertThat(delayed.message().payload().id()).isEqualTo("A-8"));
 
-            // Its lease of a second ends by the time with a leader.
+            // Its one-second lease expires only while there is a leader.
             try (Delivery<Order> again = Objects.requireNonNull(lease(orders, 3))) {
                 assertThat(again.deliveryCount()).isEqualTo(2);
                 again.ack();
@@ -211,7 +211,7 @@ class ReleasedDirectoriesTest {
         mailsFrom(node, 1);
     }
 
-    /** Leases until it has that message, then gives the others back. */
+    /** Leases until it gets the message with this id, then releases the others. */
     private static Delivery<Order> lease(RaftQueue<Order> orders, long id) throws InterruptedException {
         List<Delivery<Order>> others = new ArrayList<>();
         while (true) {

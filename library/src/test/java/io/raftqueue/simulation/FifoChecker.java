@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Whether a history of sends and takes of one queue can be explained by a first-in-first-out queue (Henzinger, Sezgin,
- * Vafeiadis: Aspect-oriented linearizability proofs, 2013). Exact for unique values, O(n log n). Times are any numbers
- * that grow; each operation has the time of its call and of its return. Take everything out at the end, or loss hides.
+ * Checks that a history of sends and takes is linearizable with respect to a FIFO queue (Henzinger, Sezgin, Vafeiadis:
+ * Aspect-oriented linearizability proofs, 2013). Exact for unique values, in O(n log n). Each operation has a call time
+ * and a return time on any monotonic scale. Drain the queue at the end, or lost messages cannot be told from waiting
+ * ones.
  */
 public final class FifoChecker {
     private static final long NEVER = Long.MAX_VALUE;
@@ -43,7 +44,7 @@ public final class FifoChecker {
         takes.add(new Take(value, called, returned));
     }
 
-    /** A take, or a look, that found the queue empty. */
+    /** A take or peek that found the queue empty. */
     public void foundEmpty(long called, long returned) {
         empties.add(new Interval(called, returned));
     }
@@ -57,7 +58,7 @@ public final class FifoChecker {
         return sends.size() + takes.size() + empties.size() + unknownTakes;
     }
 
-    /** What is wrong with the history; empty when nothing is. */
+    /** Returns the violations in the history. */
     public List<String> verdicts() {
         List<String> wrong = new ArrayList<>();
         Map<Long, Take> takeOf = takesByValue(wrong);
@@ -71,7 +72,7 @@ public final class FifoChecker {
             }
         }
         if (missing.size() > unknownTakes) {
-            wrong.add("lost: " + missing.size() + " acknowledged messages never came out (" + unknownTakes
+            wrong.add("lost: " + missing.size() + " acknowledged messages were never delivered (" + unknownTakes
                     + " takes have an unknown outcome), the first is " + missing.get(0));
         }
         checkOrder(seen, takeOf, wrong);
@@ -91,17 +92,20 @@ public final class FifoChecker {
         for (Take t : takes) {
             Send s = sendOf.get(t.value());
             if (s == null || t.returned() < s.called()) {
-                wrong.add("fresh: " + t + " came out before it was sent: " + s);
+                wrong.add("fresh: " + t + " was delivered before it was sent: " + s);
             }
             Take other = takeOf.putIfAbsent(t.value(), t);
             if (other != null && repeated.add(t.value())) {
-                wrong.add("doubled: " + t + " came out before in " + other);
+                wrong.add("doubled: " + t + " was already delivered by " + other);
             }
         }
         return takeOf;
     }
 
-    /** Wrong: a was in the queue before b was sent, and b was out before a's take began. */
+    /**
+     * A violation: the send of a returned before that of b started, and the take of b returned before that of a
+     * started.
+     */
     private static void checkOrder(List<Send> seen, Map<Long, Take> takeOf, List<String> wrong) {
         List<Send> byReturn = new ArrayList<>(seen);
         byReturn.sort(Comparator.comparingLong(Send::returned));
@@ -118,14 +122,14 @@ public final class FifoChecker {
             int before = lowerBound(returned, b.called()) - 1;
             if (before >= 0 && takeB != null && takeCall(latest[before], takeOf) > takeB.returned()) {
                 Send a = latest[before];
-                wrong.add("order: " + a + " was sent before " + b + ", but came out after it: " + takeOf.get(a.value())
+                wrong.add("order: " + a + " was sent before " + b + ", but delivered after it: " + takeOf.get(a.value())
                         + " after " + takeB);
                 return;
             }
         }
     }
 
-    /** Wrong: found empty while at every moment some message was surely in the queue. */
+    /** A violation: the queue was found empty, although it certainly held a message throughout that call. */
     private void checkEmpty(List<Send> seen, List<Send> missing, Map<Long, Take> takeOf, List<String> wrong) {
         List<Interval> full = new ArrayList<>();
         for (List<Send> list : List.of(seen, missing)) {
@@ -161,7 +165,7 @@ public final class FifoChecker {
         return t == null ? NEVER : t.called();
     }
 
-    /** How many of the sorted numbers are smaller. */
+    /** Returns the number of elements smaller than the value. */
     private static int lowerBound(long[] sorted, long value) {
         int at = Arrays.binarySearch(sorted, value);
         while (at > 0 && sorted[at - 1] == value) {

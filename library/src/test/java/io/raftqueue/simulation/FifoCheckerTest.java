@@ -111,7 +111,7 @@ class FifoCheckerTest {
         }
     }
 
-    /** Operations take effect one by one; their calls and returns are stretched over each other at random. */
+    /** Operations take effect sequentially, with randomly overlapping call and return times. */
     private static FifoChecker history(long seed, int fault) {
         SplittableRandom random = new SplittableRandom(seed);
         FifoChecker checker = new FifoChecker();

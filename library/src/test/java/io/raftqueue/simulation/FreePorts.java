@@ -8,18 +8,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
 /**
- * Loopback ports that nobody listens on, another one at each call. They are below those that Linux gives to outgoing
- * connections (from 32768 on): one of these could be taken by a node that dials, before the node it was chosen for listens
- * there, or while that one is being started again.
+ * Hands out unused loopback ports. They lie below Linux's ephemeral range (32768 and up), where an outgoing connection
+ * could take a port before its node listens on it, or while that node restarts.
  */
 public final class FreePorts {
-    /** The JVMs in which one build runs tests count from 1. Four of them have ports of their own. */
+    /** The number of this test JVM, from 1. Each of four JVMs has its own port range. */
     private static final int FORK = Integer.getInteger("test.fork", 1);
 
     private static final int COUNT = 5_500;
     private static final int FIRST = 10_000 + (FORK - 1) % 4 * COUNT;
 
-    /** Where this JVM begins, so that those of two builds seldom meet. */
+    /** Starts at a random offset, so that concurrent builds rarely collide. */
     private static int next = ThreadLocalRandom.current().nextInt(COUNT);
 
     private FreePorts() {}

@@ -7,9 +7,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Gives every {@code await()} a minute, not ten seconds: a busy machine can need it, and only a test that fails waits so
- * long. It looks at once and soon again, not each tenth of a second: most of what tests wait for takes milliseconds. JUnit
- * finds it as a service, for all test classes.
+ * Raises Awaitility's default timeout from ten seconds to a minute, for busy machines, and polls with exponential
+ * backoff, because most conditions hold within milliseconds. JUnit loads it as a service for all test classes.
  */
 public final class LongWaits implements BeforeAllCallback {
     private static final Duration FIRST = Duration.ofMillis(2);

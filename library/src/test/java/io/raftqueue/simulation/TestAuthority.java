@@ -26,7 +26,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
 
-/** A certificate authority for tests, which signs whatever it is asked to. */
+/** A certificate authority for tests that signs anything. */
 public final class TestAuthority {
     private static final byte[] ECDSA_SHA256 = sequence(hex("06082a8648ce3d040302"));
     private static final DateTimeFormatter TIME =
@@ -45,7 +45,7 @@ public final class TestAuthority {
                     + TestAuthority.pem(by.certificate);
         }
 
-        /** Writes {@link #pem} at once, so that nobody reads a half. */
+        /** Writes {@link #pem} atomically. */
         public Path writeTo(Path file) {
             return write(file, pem());
         }
@@ -63,7 +63,7 @@ public final class TestAuthority {
         certificate = above.sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
     }
 
-    /** An authority whose own certificate this one signs. */
+    /** Creates an intermediate CA signed by this one. */
     public TestAuthority below(String name) {
         return new TestAuthority(name, this);
     }
@@ -166,7 +166,7 @@ public final class TestAuthority {
         return "-----BEGIN " + type + "-----\n" + lines + "\n-----END " + type + "-----\n";
     }
 
-    /** Replaces the file as a whole. */
+    /** Replaces the file atomically. */
     public static Path write(Path file, String text) {
         try {
             Path part = file.resolveSibling(file.getFileName() + ".part");
