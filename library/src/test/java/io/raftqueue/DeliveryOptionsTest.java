@@ -71,7 +71,7 @@ class DeliveryOptionsTest {
                         "deduplicationWindow is 169h: it must be 0ms to 7d",
                         () -> settings.deduplicationWindow(Duration.ofHours(169))),
                 refused(
-                        "timeToLive is 9223372036854775807s: it is",
+                        "timeToLive is 9223372036854775807s: it must be",
                         () -> SendOptions.none().timeToLive(forever)),
                 refused("delay is 400d", () -> Settlement.nack(long400, null)),
                 refused("lease is 400d", () -> Settlement.extend(long400)),
