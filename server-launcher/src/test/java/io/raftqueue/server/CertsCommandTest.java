@@ -235,14 +235,14 @@ class CertsCommandTest {
             quoteCharacter = '`',
             value = {
                 "node01=queue1.internal | -cluster is missing",
-                "-cluster=a:b node01=queue1.internal | -cluster=a:b cannot be a name",
-                "-cluster=shop | no node is named",
-                "-cluster=shop queue1.internal | write its -id before it, as in node01=queue1.internal",
-                "-cluster=shop ca=queue1.internal | 'ca' cannot be the -id of a node",
-                "-cluster=shop node01=a node01=b | node01 is there twice",
-                "-cluster=shop node01=https://a:3000 | is no host name",
-                "-cluster=shop node01=10.0.0.300 | '10.0.0.300' is no host name",
-                "-cluster=shop node01= | '' is no host name",
+                "-cluster=a:b node01=queue1.internal | -cluster=a:b is not a valid name",
+                "-cluster=shop | no nodes specified",
+                "-cluster=shop queue1.internal | put the -id first, as in node01=queue1.internal",
+                "-cluster=shop ca=queue1.internal | 'ca' is not a valid node id",
+                "-cluster=shop node01=a node01=b | node01 is listed twice",
+                "-cluster=shop node01=https://a:3000 | is not a valid host name",
+                "-cluster=shop node01=10.0.0.300 | '10.0.0.300' is not a valid host name",
+                "-cluster=shop node01= | '' is not a valid host name",
             })
     void refusesWhatItCannotRead(String line, String why) {
         Ended ended = certs(line.split(" "));
@@ -274,7 +274,7 @@ class CertsCommandTest {
         Ended ended = certs("-cluster=test", "node01=queue1.internal");
 
         assertThat(ended.exitCode()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(ended.err()).contains("is not of node01 in cluster test: give -dir another directory");
+        assertThat(ended.err()).contains("does not belong to node01 in cluster test: use another -dir");
         assertThat(Files.readString(file("node01.pem"))).isEqualTo(before);
     }
 }

@@ -75,7 +75,7 @@ class HttpsTroubleTest {
                     .contains("this needs role browse for all queues, and client shop has only: send");
             Path another = certificates(folder.resolve("others"), Instant.now(), Instant.now());
             assertThat(status(http.address(), "--ca=" + another))
-                    .contains("its certificate is from an untrusted CA: give the ca.pem of its cluster by --ca");
+                    .contains("its certificate is from an untrusted CA: set --ca to the ca.pem of its cluster");
         }
     }
 
@@ -85,7 +85,7 @@ class HttpsTroubleTest {
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {
             assertThat(status(http.address(), "--ca=" + ca))
-                    .contains("it speaks plain HTTP and not https: leave --ca out");
+                    .contains("it speaks plain HTTP and not https: remove --ca");
         }
     }
 

@@ -47,7 +47,7 @@ class MainIT {
         assertThat(node.err())
                 .singleElement()
                 .asString()
-                .contains("there is no -Dlogback.configurationFile=logbak.xml");
+                .contains("-Dlogback.configurationFile=logbak.xml does not exist");
     }
 
     /** What the JVM took for the start, it would keep. */

@@ -94,7 +94,7 @@ class ScriptIT {
                 "-c",
                 "here/queue context select \"$(printf 'K\\303\\266ln')\"");
 
-        assertThat(ended.output()).startsWith("'K\u00f6ln' cannot be the name of a context");
+        assertThat(ended.output()).startsWith("'K\u00f6ln' is not a valid context name");
         Files.delete(here);
     }
 

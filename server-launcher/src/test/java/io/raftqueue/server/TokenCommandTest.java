@@ -75,7 +75,7 @@ class TokenCommandTest {
                 "shop write | the roles are send, receive, browse, admin",
                 "sh/op send | name \"sh/op\" is not usable",
                 "my\u00a0shop send | name \"my",
-                "shop send receive | several roles go with commas, as in send,receive",
+                "shop send receive | separate roles with commas, as in send,receive",
                 "shop send a/b | queue \"a/b\" is malformed",
             })
     void refusesWhatNoNodeWouldRead(String line, String why) {

@@ -125,7 +125,7 @@ class WorkIT {
         process.destroy();
         await("the first signal")
                 .atMost(NodeProcess.SOON)
-                .until(() -> worker.err().stream().anyMatch(line -> line.contains("waits for 3 running")));
+                .until(() -> worker.err().stream().anyMatch(line -> line.contains("waiting for 3 running")));
         Thread.sleep(600); // sooner it would count as the same
         process.destroy();
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which requests are made again, and of whom. */
+/** Tests which requests are retried, and on which server. */
 @Timeout(60)
 class ClusterClientTest {
     private final List<HttpServer> servers = new ArrayList<>();
@@ -27,7 +27,7 @@ class ClusterClientTest {
         servers.forEach(server -> server.stop(0));
     }
 
-    /** Answers as said and counts; status 0 ends the connection instead. */
+    /** Starts a server that counts requests and returns a fixed response. Status 0 closes the connection instead. */
     private HostPort server(AtomicInteger asked, int status, String body) throws Exception {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
@@ -70,9 +70,11 @@ class ClusterClientTest {
                         .path("id")
                         .asText())
                 .isEqualTo("7");
-        assertThat(asked).as("the one that served is asked first from then on").hasValue(3);
+        assertThat(asked)
+                .as("later requests start with the server that succeeded")
+                .hasValue(3);
 
-        assertThatThrownBy(() -> client(gone).get("/queues").json()).hasMessageContaining("no answer from " + gone);
+        assertThatThrownBy(() -> client(gone).get("/queues").json()).hasMessageContaining("no response from " + gone);
     }
 
     @Test
@@ -84,7 +86,7 @@ class ClusterClientTest {
 
         assertThatThrownBy(() ->
                         client(ends, serves).post("/queues/orders/receive").json())
-                .hasMessageContaining("it may have been done");
+                .hasMessageContaining("it may have been applied");
         assertThat(second).hasValue(0);
 
         client(ends, serves).post("/queues/orders/messages").repeatable().json();

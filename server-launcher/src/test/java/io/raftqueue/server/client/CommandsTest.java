@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The commands for messages and queues, on a real node. Each test has a queue of its own. */
+/** Tests the message and queue commands against a real node. Each test uses its own queue. */
 class CommandsTest {
     private static RaftNode node;
     private static HttpAdapter http;
@@ -87,7 +87,7 @@ class CommandsTest {
                 .isEqualTo("{\"id\":\"1\"}" + System.lineSeparator());
         assertThat(queue("send", "one", "Gr\u00fc\u00dfe", "--header=from=K\u00f6ln", "--key=A-1", "--group=c1")
                         .out())
-                .as("with the same key it is the same message")
+                .as("a send with the same key is deduplicated")
                 .contains("\"1\"");
 
         assertThat(queue("peek", "one").out())
@@ -138,7 +138,10 @@ class CommandsTest {
                         .toList());
     }
 
-    /** As with --key=$RUN. The keys "-1", "-2" would be the same in each run, and its lines would be left out. */
+    /**
+     * As with --key=$RUN when RUN is unset. Every run would use the keys "-1", "-2", and its lines would be
+     * deduplicated.
+     */
     @Test
     void anEmptyKeyIsAWrongCommandLine() {
         assertThat(queueWith("tick\n", "send", "ticks", "--key=").code()).isEqualTo(CommandFailure.USAGE);
@@ -152,7 +155,9 @@ class CommandsTest {
         assertThat(queue("receive", "-n1", "near").lines()).hasSize(1);
         assertThat(queue("move", "near", "far", "-n1").out()).contains("{\"moved\":1}");
         assertThat(queue("peek", "near", "-nx").err()).startsWith("flag -n=x is not an int");
-        assertThat(queue("send", "near", "-hello").code()).as("it is no -h").isEqualTo(CommandFailure.USAGE);
+        assertThat(queue("send", "near", "-hello").code())
+                .as("-hello is not parsed as -h")
+                .isEqualTo(CommandFailure.USAGE);
     }
 
     @Test
@@ -175,7 +180,7 @@ class CommandsTest {
         assertThat(queue("peek", "whole").out()).contains("application/octet-stream", "\"payloadBase64\":\"AAH/Cg0=\"");
     }
 
-    /** A parser of bytes takes UTF-16 as well, and a mark before the text. */
+    /** A byte-based parser would also accept UTF-16 and a byte order mark. */
     @Test
     void whatIsOnlyNearlyJsonIsText() {
         assertThat(queueWith("1\0\n\0[\n{\"a\":1}}\n{\"a\":2}\n", "send", "nearly")
@@ -250,7 +255,7 @@ class CommandsTest {
                 .execute("tail", "followed", "--max=0", "--follow"));
         tail.start();
         try {
-            while (!out.toString().contains("\"new\"")) { // those before its first look are old, too
+            while (!out.toString().contains("\"new\"")) { // messages sent before its first poll count as old
                 queue("send", "followed", "new");
             }
         } finally {
@@ -324,7 +329,7 @@ class CommandsTest {
         assertThat(typed.err().lines().findFirst().orElse("")).contains(longest);
     }
 
-    /** As a variable that is not set gives it. A script must not take that for an empty queue. */
+    /** As produced by an unset variable. A script must not mistake this for an empty queue. */
     @ParameterizedTest
     @CsvSource({
         "receive, is empty",
@@ -359,7 +364,7 @@ class CommandsTest {
                 .doesNotContain("\u001b");
     }
 
-    /** Nobody sees it fail, and the classes behind the failure would not be stored. */
+    /** A failure would go unnoticed, and the classes loaded after it would not be archived. */
     @Test
     void theRehearsalRunsEachCommandToItsEnd() {
         assertThat(queue("rehearse")).isEqualTo(new Typed(0, "", ""));

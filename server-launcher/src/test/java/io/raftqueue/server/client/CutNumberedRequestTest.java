@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A script that follows the table in "Repeating a request". */
+/** Tests a client that follows the documented rules for retrying numbered requests. */
 class CutNumberedRequestTest extends BehindProxy {
     private static final Set<Integer> SAME_NUMBER = Set.of(408, 429, 500, 502, 503, 504, 507);
 

@@ -6,7 +6,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node answers 400 to a body that was cut on its way. That says nothing of its content, nor of an earlier try. */
+/**
+ * A node responds with 400 to a body that was truncated in transit. That says nothing about its content or an earlier
+ * attempt.
+ */
 class CutRepetitionTest extends BehindProxy {
     @Test
     void sendDoesNotDenyWhatItsFirstTryStored() {

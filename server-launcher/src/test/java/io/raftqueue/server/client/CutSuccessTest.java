@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A proxy that holds back an answer until it ends, and then gives the length of what came. */
+/** Tests a proxy that buffers a truncated response and forwards it with a matching Content-Length. */
 class CutSuccessTest extends BehindProxy {
     private static Trouble cutsAnswerTo(int length) {
         return request -> {

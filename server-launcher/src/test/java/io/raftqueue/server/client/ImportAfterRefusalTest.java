@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** The first line of a batch is over a limit. The operator raises the limit, and repeats the import. */
+/** The first line of a batch exceeds a limit. The operator raises the limit and reruns the import. */
 class ImportAfterRefusalTest extends BehindProxy {
     @Test
     void theOtherLinesAreNotStoredTwice() {

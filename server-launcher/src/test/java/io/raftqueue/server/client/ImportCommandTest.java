@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What was exported comes into a running cluster, once. */
+/** Tests that exported messages are imported into a running cluster without duplicates. */
 class ImportCommandTest {
     private static RaftNode node;
     private static HttpAdapter http;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Two exports that were saved with a byte order mark, and joined by {@code cat}. */
+/** Imports two exports that were saved with a byte order mark and concatenated. */
 class ImportJoinedFilesTest extends BehindProxy {
     private String firstLine(int payload) {
         return "\uFEFF{\"queue\":\"" + name + "\",\"state\":\"ready\",\"id\":\"1\",\"payload\":" + payload + "}";

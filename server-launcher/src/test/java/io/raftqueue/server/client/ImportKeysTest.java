@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** An import is faster than the workers of a queue with a limit. The table of keys belongs to the whole cluster. */
+/**
+ * An import outpaces the workers of a bounded queue. It must not fill the idempotency key table, which the whole
+ * cluster shares.
+ */
 class ImportKeysTest extends BehindProxy {
     @Test
     void aQueueThatIsFullForAMomentCostsNoKeyForEachMessage() {

@@ -6,9 +6,12 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A line that is no JSON is named, and the others are stored. */
+/** A line of invalid JSON is reported, and the other lines are stored. */
 class ImportOddLinesTest extends BehindProxy {
-    /** Two values, as when a file without a last line end is joined to another; zeros, as after a crash; UTF-16. */
+    /**
+     * Two values, as when a file without a final newline is concatenated with another; NUL bytes, as after a crash;
+     * UTF-16.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"{\"a\":2}{\"a\":3}", "12 13", "\0\0\0\0\0\0\0{\"a\":2}", "{\0\"\0a\0\"\0:\0002\0}\0"})
     void itDoesNotEndTheImport(String odd) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Only the answer of the state says that a batch is not known. */
+/** Only a response from the state machine proves that a batch has not been imported. */
 class ImportProbeTest extends BehindProxy {
     @Test
     void aQuestionThatWasCutIsNoNo() {

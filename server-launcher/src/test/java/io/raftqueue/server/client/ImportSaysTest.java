@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What an import says of its messages is true. */
+/** Tests that an import reports accurately what it stored. */
 class ImportSaysTest extends BehindProxy {
     private static final String FORGOTTEN =
             "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"start a new session\"}";
@@ -22,10 +22,10 @@ class ImportSaysTest extends BehindProxy {
         Typed imported = piped(numbers(3), "import", "--to=" + name);
 
         assertThat(stored()).hasSize(3);
-        assertThat(imported.err()).contains("may be stored");
+        assertThat(imported.err()).contains("may or may not be stored");
     }
 
-    /** It leaves no keys that a later run could find. */
+    /** With --again, an import leaves no keys that a later run could find. */
     @Test
     void withAgainItPromisesNoSafeRepetition() {
         proxy(with("1001000"), request -> page(404, "ends the first run"));
@@ -34,7 +34,7 @@ class ImportSaysTest extends BehindProxy {
         assertThat(first.err()).contains("1000 messages are known to be stored: a repeated import stores them again");
     }
 
-    /** A script takes 2 for a command line that did nothing. */
+    /** Scripts take exit code 2 to mean that nothing was done. */
     @Test
     void aLineWithoutQueueDoesNotHideWhatWasStored() {
         var lines = new ArrayList<String>();

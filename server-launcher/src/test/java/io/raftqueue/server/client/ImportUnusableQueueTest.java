@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
-/** The name of a queue is so long that its dead letters can have no queue of their own. */
+/** A queue name is too long to take the ".dead" suffix for its dead letters. */
 class ImportUnusableQueueTest extends BehindProxy {
     private static String line(String queue, String state, String payload) {
         return "{\"queue\":\"" + queue + "\",\"state\":\"" + state + "\",\"id\":\"1\",\"payload\":" + payload + "}";

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A key must not make a send less safe than it is without one. */
+/** An idempotency key must not make a send less safe than it is without one. */
 class KeyedSendOnceTest extends BehindProxy {
     @Test
     void aMessageIsStoredOnceInAQueueThatKeepsNoKeys() {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** A queue of ten messages, which is emptied before each request. */
+/** Tests a queue that is limited to ten messages and is drained before each request. */
 class NarrowQueueTest extends BehindProxy {
     private final List<String> received = new CopyOnWriteArrayList<>();
 
@@ -18,7 +18,9 @@ class NarrowQueueTest extends BehindProxy {
         return pass(request);
     }
 
-    /** The fifth try of all twenty ends the command, which would go on for 30 s, or for 11 minutes. */
+    /**
+     * The fifth attempt with all twenty messages fails the command, which would otherwise retry for 30 s or 11 minutes.
+     */
     private void narrow() {
         queue.configure(settings -> settings.maxMessages(10));
         Trouble passes = this::receivesAndPasses;

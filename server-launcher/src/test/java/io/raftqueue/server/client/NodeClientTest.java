@@ -13,7 +13,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What answers at an address may be anything. */
+/** The server at an address may not be a node, and may misbehave. */
 @Timeout(60)
 class NodeClientTest {
     @Test
@@ -26,7 +26,7 @@ class NodeClientTest {
                                     .getBytes(StandardCharsets.US_ASCII));
                     client.getInputStream().transferTo(java.io.OutputStream.nullOutputStream());
                 } catch (IOException ended) {
-                    // by the client
+                    // closed by the client
                 }
             });
             stalling.setDaemon(true);

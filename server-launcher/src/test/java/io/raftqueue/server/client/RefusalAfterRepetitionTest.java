@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A proxy repeats a request at a node that is short of disk. The manual says that the same number is to be repeated then. */
+/**
+ * A proxy retries a request on a node that is low on disk space. The documented rule is to retry with the same sequence
+ * number.
+ */
 class RefusalAfterRepetitionTest extends BehindProxy {
     private static String storageFull(String request) {
         return page(

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** An import that was interrupted can be repeated with the same input, and stores nothing twice. */
+/** An interrupted import can be rerun with the same input without storing duplicates. */
 class RepeatedImportTest extends BehindProxy {
-    /** The first run halves the batch for a proxy with a limit, and ends after one half. Then the limit is raised. */
+    /**
+     * The first run splits the batch because of a proxy's size limit, and fails after one half. Then the limit is
+     * raised.
+     */
     @Test
     void afterItsBatchWasHalved() {
         proxy(with("1000079"), request -> page(413, "too large"), request -> page(404, "ends the first run"));

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A worker is at work while more than 1,000 dead letters are requeued. */
+/** A worker keeps running while more than 1,000 dead letters are requeued. */
 class RequeueTest extends BehindProxy {
     private void rejectReady() throws InterruptedException {
         while (queue.size() > 0) {
@@ -23,7 +23,7 @@ class RequeueTest extends BehindProxy {
         queue.settleAsync(receipts, Settlement.reject(null)).join();
     }
 
-    /** After an outage, a few of many dead letters are bad indeed. */
+    /** After an outage, a few of the many dead letters are poison messages. */
     @Test
     void eachThatWasDeadAtTheStartIsRequeued() throws InterruptedException {
         queue.sendAll(numbers(1_100));
@@ -41,7 +41,7 @@ class RequeueTest extends BehindProxy {
                 .isTrue();
     }
 
-    /** With a worker that is always that fast, the command would never end. */
+    /** Without a bound, a worker that always fails this fast would keep the command running forever. */
     @Test
     void itEndsAndSaysSoIfAllFailAgainAtOnce() throws InterruptedException {
         queue.sendAll(numbers(1_001));

@@ -15,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands with certificates and tokens, from the environment and from a saved context. */
+/** Tests the commands with TLS and tokens, configured by the environment and by a saved context. */
 class SecureCommandsTest {
     @TempDir
     Path folder;
@@ -48,7 +48,7 @@ class SecureCommandsTest {
                     .isEqualTo("hi");
             assertThat(Typed.queue(nothing, "list", "--server=" + http.address())
                             .err())
-                    .as("what was saved for one cluster is not shown to another")
+                    .as("settings saved for one cluster are not used for another")
                     .contains("requires https: add --ca=FILE");
             Map<String, String> another = Map.of(
                     "XDG_CONFIG_HOME", folder.toString(),
@@ -56,7 +56,7 @@ class SecureCommandsTest {
                     "RAFTQUEUE_TOKEN", "rq_another");
             assertThat(Typed.queue(another, "send", "orders", "ho", "--context=shop")
                             .code())
-                    .as("a context that is typed goes before the variables of another cluster")
+                    .as("--context takes precedence over the variables of another cluster")
                     .isZero();
         }
     }

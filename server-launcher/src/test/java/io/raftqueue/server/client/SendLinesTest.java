@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import org.junit.jupiter.api.Test;
 
-/** Which lines go into a batch. */
+/** Tests how lines are grouped into batches. */
 class SendLinesTest extends BehindProxy {
     @Test
     void headersCountForItsSize() {

@@ -6,7 +6,7 @@ import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;
 
-/** What came of a command that was typed, in this JVM. */
+/** The exit code and output of a command that ran in this JVM. */
 public record Typed(int code, String out, String err) {
     public static Typed queue(Map<String, String> environment, String... arguments) {
         var out = new StringWriter();

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An import in a process of its own. */
+/** Tests an import that runs in a separate process. */
 @Tag("slow")
 class UnreadImportTest extends BehindProxy {
     private Process started() throws IOException {

@@ -93,7 +93,9 @@ class OperatorCommandsTest {
                 .isEqualTo(2);
     }
 
-    /** Such as a nightly job that ran out of memory or time: the disk would be full after some months. */
+    /**
+     * For example, a nightly job that ran out of memory or time. Its partial files would fill the disk within months.
+     */
     @Test
     void whatAKilledBackupLeftGoesUnlessItStillRuns() throws Exception {
         Files.createFile(directory.resolve("raftqueue-20200101T000000Z.backup.part"));
@@ -121,7 +123,7 @@ class OperatorCommandsTest {
                 .doesNotContain("2099");
     }
 
-    /** As when a node dies, or something between it and this machine. */
+    /** As when a node dies, or the connection to it breaks. */
     @Test
     void aBackupThatIsNotWholeIsNeverThere() throws Exception {
         var whole = new ByteArrayOutputStream();

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The advice for a full queue helps with either limit. */
+/** The remedy for a full queue covers both limits. */
 class AdviceForBytesTest extends BehindProxy {
     @Test
     void alsoForAQueueThatLimitsOnlyBytes() {

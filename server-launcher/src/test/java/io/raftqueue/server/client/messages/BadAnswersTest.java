@@ -42,7 +42,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commands that meet a node that dies within its answer, a proxy whose node is gone, or a server that is no node. */
+/**
+ * Tests commands against a node that dies mid-response, a proxy whose node is down, and a server that is not a node.
+ */
 @Timeout(60)
 class BadAnswersTest {
     private static final String NO_LEADER = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
@@ -71,7 +73,7 @@ class BadAnswersTest {
         servers.forEach(server -> server.stop(0));
     }
 
-    /** Gives this answer to everything, but for so many bytes at its end. */
+    /** Starts a server that always returns this response, with the given number of bytes missing at its end. */
     private HostPort server(int status, String body, int missing) throws IOException {
         return server(exchange -> {
             asked.incrementAndGet();
@@ -95,7 +97,9 @@ class BadAnswersTest {
         return Typed.queue(Map.of(ServerOptions.SERVER, servers, "HOME", "/nonexistent"), arguments);
     }
 
-    /** Who is told that nothing was sent sends it again. And "queue work" goes on only after what is temporary. */
+    /**
+     * A user who is told that nothing was sent will resend. And "queue work" continues only after temporary failures.
+     */
     @ParameterizedTest
     @CsvSource({"201, 9", "502, 0", "503, 0", "504, 0"})
     void whatMayBeStoredIsInDoubtAndMayPass(int status, int missing) throws IOException {
@@ -103,7 +107,7 @@ class BadAnswersTest {
 
         assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8))))
                 .isInstanceOfSatisfying(CommandFailure.class, failure -> {
-                    assertThat(failure.isInDoubt()).as("in doubt").isTrue();
+                    assertThat(failure.isInDoubt()).as("outcome unknown").isTrue();
                     assertThat(failure.isTemporary()).as("temporary").isTrue();
                 });
     }
@@ -117,7 +121,10 @@ class BadAnswersTest {
         assertThat(sent.out()).startsWith("{\"id\":");
     }
 
-    /** Envoy says 503 also when its node has got the request. A second purge would remove what was sent meanwhile. */
+    /**
+     * Envoy returns 503 even if the node received the request. A second purge would delete messages sent in the
+     * meantime.
+     */
     @Test
     void aPurgeIsNotRepeatedAfterThe503OfAProxy() throws IOException {
         queue(http.address(), "send", "kept", "x");
@@ -125,7 +132,7 @@ class BadAnswersTest {
                 List.of(server(503, "reset", 0), HostPort.parse(http.address(), HostPort.Use.TO_REACH)), Login.NONE);
 
         assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
-                .hasMessageContaining("may have been done");
+                .hasMessageContaining("may have been applied");
         assertThat(node.queueStats("kept").depth()).isEqualTo(1);
     }
 
@@ -134,7 +141,7 @@ class BadAnswersTest {
         Typed backup = queue(server(200, "R", 9) + "," + http.address(), "backup", folder.toString());
 
         assertThat(backup.err()).isEmpty();
-        assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+        assertThat(asked).as("a hung server would be waited for again").hasValue(1);
     }
 
     @ParameterizedTest
@@ -158,16 +165,16 @@ class BadAnswersTest {
         var client = new ClusterClient(List.of(server(status, "no", 0)), Login.NONE);
 
         assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
-                .hasMessageContaining("may have been done");
+                .hasMessageContaining("may have been applied");
     }
 
-    /** As a server for files answers a POST. */
+    /** A static file server responds to a POST like this. */
     @Test
     @Timeout(10)
     void aServerThatKnowsNoPostHasStoredNothing() throws IOException {
         Typed sent = queue(server(501, "<html>", 0).toString(), "send", "orders", "x");
 
-        assertThat(sent.err()).contains("set --server to the HTTP address").doesNotContain("may be stored");
+        assertThat(sent.err()).contains("set --server to the HTTP address").doesNotContain("may or may not be stored");
         assertThat(asked).hasValue(1);
     }
 
@@ -192,7 +199,7 @@ class BadAnswersTest {
         }
     }
 
-    /** A proxy loses the answer with the first message. That lease ends when the command has seen it. */
+    /** A proxy loses the response with the first message. That lease ends after the command has noticed it. */
     @Test
     void aMoveKeepsTheOrderWhenTheAnswerToALeaseIsLost() throws IOException, InterruptedException {
         RaftQueue<String> from = node.queue("from", PayloadCodec.string());
@@ -252,10 +259,10 @@ class BadAnswersTest {
         Typed received = queue(server(503, NO_LEADER, 0) + "," + http.address(), "receive", "acked");
 
         assertThat(received.out()).contains("\"payload\":\"x\"");
-        assertThat(asked).as("a frozen one would be waited for again").hasValue(1);
+        assertThat(asked).as("a hung server would be waited for again").hasValue(1);
     }
 
-    /** Other requests wait for 15 seconds, in which another worker would get the message. */
+    /** Other requests time out after 15 seconds, by which time the message would be redelivered. */
     @Test
     @Timeout(14)
     void anExtensionLeavesAFrozenServerBeforeTheLeaseEnds() throws IOException, InterruptedException {

@@ -21,7 +21,7 @@ class ExtendedLeasesTest {
     private static final String UNKNOWN =
             "{\"type\":\"urn:raftqueue:not-applied:malformed\",\"detail\":\"that is not a receipt of this cluster\"}";
 
-    /** As after a restore: a command that began before it runs on, and others have new receipts. */
+    /** As after a restore: a command that started earlier is still running, while others have new receipts. */
     @Test
     void aRefusedExtensionKeepsNoOtherFromBeingExtended() throws Exception {
         var asked = new ConcurrentLinkedQueue<String>();

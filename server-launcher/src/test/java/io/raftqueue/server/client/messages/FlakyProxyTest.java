@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commands that know one address only: that of a proxy which loses, cuts or repeats what it passes on. */
+/** Tests commands whose only server is a proxy that drops, truncates or duplicates traffic. */
 @Timeout(60)
 class FlakyProxyTest {
     private static final Duration TIME = Duration.ofSeconds(30);
@@ -62,7 +62,7 @@ class FlakyProxyTest {
     private final HostPort address =
             new HostPort("127.0.0.1", proxy.getAddress().getPort());
 
-    /** Of the numbered requests that reached the proxy. */
+    /** The sessions of the numbered requests that reached the proxy. */
     private final List<String> sessions = new CopyOnWriteArrayList<>();
 
     FlakyProxyTest() throws IOException {}
@@ -90,7 +90,9 @@ class FlakyProxyTest {
         proxy.stop(0);
     }
 
-    /** The first requests whose path ends so meet these, one each. All others pass. */
+    /**
+     * Applies these faults to the first requests whose path has the suffix, one each. All other requests are forwarded.
+     */
     private void proxy(String end, Trouble... troubles) {
         var met = new AtomicInteger();
         proxy.createContext("/", exchange -> {
@@ -133,7 +135,7 @@ class FlakyProxyTest {
         return pass.call();
     }
 
-    /** Repeats it when the cluster has forgotten the first answer. */
+    /** Retries the request after the cluster has forgotten the first response. */
     private static Answer repeatsLate(Callable<Answer> pass) throws Exception {
         pass.call();
         String problem =
@@ -188,14 +190,15 @@ class FlakyProxyTest {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ofSeconds(1)));
         proxy(":batch", pass -> {
             Answer lost = loses(pass);
-            await().pollDelay(Duration.ofMillis(1_500)).until(() -> true); // nothing shows the end of a window
+            await().pollDelay(Duration.ofMillis(1_500))
+                    .until(() -> true); // the end of a deduplication window is not observable
             return lost;
         });
 
         linesAreStoredOnce(1);
     }
 
-    /** The cluster would repeat its refusal for a request with the same number. */
+    /** The cluster would replay its rejection for a request with the same sequence number. */
     @Test
     void aSendWaitsForRoom() {
         queue.configure(settings -> settings.maxMessages(1));
@@ -208,7 +211,7 @@ class FlakyProxyTest {
         linesAreStoredOnce(1);
     }
 
-    /** The cluster keeps only so many, and would forget those of other programs. */
+    /** The cluster keeps a limited number of sessions, and would evict those of other clients. */
     @Test
     void aSendThatWaitsForRoomKeepsItsSession() {
         queue.configure(settings -> settings.maxMessages(1));
@@ -245,7 +248,7 @@ class FlakyProxyTest {
         assertThat(stored(name)).containsExactly("1");
     }
 
-    /** An import tries again when the patience of its client is over. */
+    /** An import retries after its client's retry timeout has expired. */
     @ParameterizedTest
     @ValueSource(strings = {"no", "{\"type\":\"urn:raftqueue:not-applied:storage-full\"}"})
     void aBatchThatFailedKeepsItsNumber(String refusal) throws InterruptedException {
@@ -261,10 +264,12 @@ class FlakyProxyTest {
         assertThat(stored(name)).hasSize(40);
 
         sender.send(batch);
-        assertThat(stored(name)).as("after an answer, the same is a new batch").hasSize(80);
+        assertThat(stored(name))
+                .as("after a response, the same messages are a new batch")
+                .hasSize(80);
     }
 
-    /** It gives up after more than ten minutes, when the keys of all that it stored are forgotten. */
+    /** An import gives up after more than ten minutes, when the keys of everything that it stored have expired. */
     @Test
     void anImportThatFailsSaysForHowLongItCanBeRepeated() {
         proxy(":batch", refuses(404));
@@ -272,7 +277,7 @@ class FlakyProxyTest {
         assertThat(piped(List.of("1"), "import", "--to=" + name).err()).contains("10 minutes");
     }
 
-    /** A proxy that ends its answer in good order when that of its node breaks off. */
+    /** The proxy completes its response normally although the node's response broke off. */
     @ParameterizedTest
     @ValueSource(ints = {0, 9})
     void halfAnAnswerIsNone(int length) {
@@ -380,7 +385,7 @@ class FlakyProxyTest {
                 .doesNotContain("--server");
     }
 
-    /** Who presses Ctrl-C does so when the command hangs, and that is when a batch is in doubt. */
+    /** Users press Ctrl-C when the command hangs, which is exactly when a batch has an unknown outcome. */
     @Test
     @Tag("slow")
     void aSignalDoesNotHideADoubt() throws IOException {

@@ -15,7 +15,7 @@ class ChildrenTest {
         return children.start(new ProcessBuilder(children.inOwnSession(List.of("sleep", "100"))));
     }
 
-    /** A worker that runs for months meets each number again. */
+    /** A worker that runs for months sees every PID reused. */
     @Test
     void theNumberOfACommandThatIsOverBelongsToAnotherProcess() throws IOException {
         try (var children = new Children()) {
@@ -25,7 +25,7 @@ class ChildrenTest {
 
             await().atMost(Duration.ofSeconds(30))
                     .until(
-                            () -> { // it hears nothing before it has its session
+                            () -> { // the process group cannot be signalled until the session exists
                                 children.signal(other, false);
                                 children.signal(command, false);
                                 return !command.isAlive();
