@@ -1,10 +1,10 @@
-# Backs up the cluster of statefulset.yaml each night. The image is that of the Dockerfile beside this file.
+# Backs up the cluster of statefulset.yaml every night. Build the image from the Dockerfile in this directory.
 #
 #   queue token backup admin > backup.token                 # then give the nodes the new access.txt: see statefulset.yaml
 #   kubectl create secret generic raftqueue-backup --from-file=backup.token
 #   kubectl apply -f backup-cronjob.yaml
 #
-# For another cluster, change the server, and the secret that has the certificate of its authority.
+# For another cluster, change the server and the secret with the CA certificate.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

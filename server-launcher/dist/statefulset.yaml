@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes, with certificates from cert-manager. The image is that of the Dockerfile beside this file.
+# Three nodes on Kubernetes, with certificates from cert-manager. Build the image from the Dockerfile in this directory.
 #
 #   queue token ops admin > ops.token                       # writes access.txt
 #   kubectl create secret generic raftqueue-access --from-file=access.txt
@@ -8,14 +8,14 @@
 #
 # For the web UI: kubectl port-forward service/raftqueue 3000, then https://localhost:3000 in a browser.
 #
-# Clients in the same namespace use https://raftqueue:3000 with ca.pem and a token. For others, add raftqueue.NAMESPACE.svc to
-# dnsNames. More tokens: "queue token" again, then
+# Clients in the same namespace use https://raftqueue:3000 with ca.pem and a token. For other namespaces, add
+# raftqueue.NAMESPACE.svc to dnsNames. To add tokens, run "queue token" again, then:
 #   kubectl create secret generic raftqueue-access --from-file=access.txt --dry-run=client -o yaml | kubectl apply -f -
 #
 # Upgrade: kubectl set image statefulset/raftqueue node=IMAGE
-# One pod after the other is replaced, each when the one before it is ready. A leader hands over first.
+# Pods are replaced one at a time, each after the previous one is ready. The leader transfers leadership before it stops.
 #
-# With an authority of your own, name its issuer in the last certificate, and leave out what stands before that.
+# To use your own CA, set its issuer in the last Certificate and remove the resources above it.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -42,7 +42,7 @@ metadata:
 spec:
   ca: {secretName: raftqueue-ca}
 ---
-# One for all three nodes. They read a new one without a restart.
+# One certificate for all three nodes. They reload it without a restart.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -73,7 +73,7 @@ spec:
   ports:
     - {name: https, port: 3000, targetPort: https}
 ---
-# For the nodes: each by its name, also before it is ready, because the first start needs all of them.
+# For the nodes: a DNS name for each pod, published before it is ready because bootstrap needs all of them.
 apiVersion: v1
 kind: Service
 metadata:
@@ -86,7 +86,7 @@ spec:
     - {name: https, port: 3000, targetPort: https}
     - {name: raft, port: 3001, targetPort: raft}
 ---
-# Drains of machines leave a majority.
+# Keeps a majority up while machines are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -103,7 +103,7 @@ metadata:
 spec:
   serviceName: raftqueue-nodes
   replicas: 3
-  # All at once at the first start. Upgrades still replace one pod after the other.
+  # Bootstrap needs all pods at once. Upgrades still replace them one at a time.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
   minReadySeconds: 5
@@ -113,7 +113,7 @@ spec:
     metadata:
       labels: {app: raftqueue}
     spec:
-      # Each on a machine of its own. Leave this out on a test cluster with fewer machines.
+      # One pod per machine. Remove this on a test cluster with fewer machines.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -149,7 +149,7 @@ spec:
           ports:
             - {name: https, containerPort: 3000}
             - {name: raft, containerPort: 3001}
-          # A node with a long log takes its time to start: up to ten minutes.
+          # Allows up to ten minutes for a node with a long log to start.
           startupProbe:
             httpGet: {path: /livez, port: https, scheme: HTTPS}
             periodSeconds: 2
@@ -166,10 +166,10 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 2
           lifecycle:
-            # Until clients are no longer sent here.
+            # Waits until the service stops routing clients to this pod.
             preStop:
               exec: {command: [sleep, "5"]}
-          # Half of the memory is for the heap: see the Dockerfile.
+          # The heap gets half of the memory: see the Dockerfile.
           resources:
             requests: {cpu: 500m, memory: 1Gi}
             limits: {memory: 1Gi}
