@@ -76,7 +76,7 @@ final class NodeRun implements NodeListener {
         NodeStatus status = started.node().status();
         if (!onItsOwn && status.clusterId() == null && !status.failed()) {
             LOG.info(
-                    "{} is waiting to be joined: curl {}://MEMBER/join -d " + "'{\"id\":\"{}\",\"address\":\"{}\"}'",
+                    "{} waits to be joined: curl {}://MEMBER/join -d " + "'{\"id\":\"{}\",\"address\":\"{}\"}'",
                     settings.id(),
                     settings.protection().tls() == null
                             ? "-X POST http"

@@ -261,7 +261,7 @@ class CertsCommandTest {
         Ended ended = certs("-cluster=shop", "node01=queue1.internal");
 
         assertThat(ended.exitCode()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(ended.err()).contains("its key", "bring it back");
+        assertThat(ended.err()).contains("its key", "restore it");
         assertThat(Files.readString(file("ca.pem"))).isEqualTo(ca);
         assertThat(file("ca.key")).doesNotExist();
     }

@@ -29,7 +29,7 @@ class MembershipIT {
         var cluster = new SeedCluster(processes).startAll();
         int raft = processes.freePort();
         NodeProcess fourth = start("-id=node04 -dir=./tmp/node04", raft);
-        fourth.awaitLine("node04 is waiting to be joined: curl -X POST .*");
+        fourth.awaitLine("node04 waits to be joined: curl -X POST .*");
         assertThat(fourth.get("/stats").status()).isEqualTo(200);
         cluster.send(0, "before");
 

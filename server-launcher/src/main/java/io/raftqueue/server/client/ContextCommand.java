@@ -77,13 +77,13 @@ public final class ContextCommand implements Callable<Integer> {
     }
 
     @Command(customSynopsis = "queue context select NAME", description = "Make this context the default.")
-    int select(@Parameters(paramLabel = "NAME", description = "A context.") String name) {
+    int select(@Parameters(paramLabel = "NAME", description = "Context name.") String name) {
         new Contexts(options.environment()).select(name);
         return 0;
     }
 
     @Command(customSynopsis = "queue context remove NAME", description = "Delete a context.")
-    int remove(@Parameters(paramLabel = "NAME", description = "A context.") String name) {
+    int remove(@Parameters(paramLabel = "NAME", description = "Context name.") String name) {
         new Contexts(options.environment()).remove(name);
         return 0;
     }

@@ -79,7 +79,7 @@ public final class MembersCommand implements Callable<Integer> {
             description = "Add a running node that is waiting to be joined (\"queue -id=ID\"). It catches up, "
                     + "then becomes a voter.")
     int add(
-            @Parameters(paramLabel = "ID", description = "Its -id.") String id,
+            @Parameters(paramLabel = "ID", description = "The node's -id.") String id,
             @Parameters(paramLabel = "HOST:PORT", description = "The node's Raft address (-raddr).") String address,
             @Mixin ServerOptions given)
             throws InterruptedException {
@@ -107,7 +107,7 @@ public final class MembersCommand implements Callable<Integer> {
             description = "Remove a node that has failed permanently or is being decommissioned. The leader can"
                     + " be removed too.")
     int remove(
-            @Parameters(paramLabel = "ID", description = "A member.") String id,
+            @Parameters(paramLabel = "ID", description = "Member id.") String id,
             @Option(names = "--force", description = "Remove it even if no majority of the remaining members is up.")
                     boolean force,
             @Mixin ServerOptions given)

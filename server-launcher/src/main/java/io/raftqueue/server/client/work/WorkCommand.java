@@ -168,7 +168,7 @@ public final class WorkCommand extends OfQueue {
             }
             if (!noQueue && trouble == null) {
                 trouble = CommandFailure.oneLine(e);
-                say("waits: " + trouble);
+                say("waiting: " + trouble);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
             return List.of();
