@@ -124,7 +124,8 @@ final class ListenerRelay implements NodeListener {
         Long last = toldFull.get(queue);
         if (last == null || now - last >= SAME_QUEUE_AGAIN_NANOS) {
             toldFull.values()
-                    .removeIf(told -> now - told >= SAME_QUEUE_AGAIN_NANOS); // do not leak entries for deleted queues
+                    .removeIf(reportedAt ->
+                            now - reportedAt >= SAME_QUEUE_AGAIN_NANOS); // do not leak entries for deleted queues
             toldFull.put(queue, now);
             tellOnce("full " + queue, listener -> listener.queueFull(queue));
         }

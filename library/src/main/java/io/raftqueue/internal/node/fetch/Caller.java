@@ -158,10 +158,10 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     }
 
     private boolean leaves() {
-        boolean first = decide();
-        if (first) {
+        boolean claimed = decide();
+        if (claimed) {
             leaving.run();
         }
-        return first;
+        return claimed;
     }
 }

@@ -43,16 +43,16 @@ final class FetchCommands {
      */
     boolean submit(Fetch fetch, int wanted, long there, long bytesThere, WaitingCallers callers) {
         boolean bounded = consumers.backend.formatLevel() >= boundedLevel;
-        int asked = bounded ? wanted : (int) Math.min(wanted, there);
+        int requested = bounded ? wanted : (int) Math.min(wanted, there);
         long one = Math.max(1, Math.min(consumers.largestMessage, bytesThere));
-        long all = asked > there ? LARGEST_BYTES : Math.min(LARGEST_BYTES, bytesThere);
-        long most = asked == 1 ? one : Math.max(one, all);
+        long all = requested > there ? LARGEST_BYTES : Math.min(LARGEST_BYTES, bytesThere);
+        long most = requested == 1 ? one : Math.max(one, all);
         long bytes = consumers.memory.reserve(one, most, callers);
         if (bytes == 0) {
             return false;
         }
         fetch.bytes = bytes;
-        fetch.messages = bounded || bytes >= bytesThere ? asked : (int) Math.min(asked, bytes / one);
+        fetch.messages = bounded || bytes >= bytesThere ? requested : (int) Math.min(requested, bytes / one);
         long limit = bounded && fetch.messages > 1 ? bytes : 0;
         fetch.result = Calls.begin(() -> consumers.backend.submit(
                 how.command(queue, fetch.messages, limit, consumers.backend),
@@ -66,8 +66,8 @@ final class FetchCommands {
      *
      * @param submittedAt when the command was submitted
      */
-    void read(Result result, long asked, Consumer<List<FetchedMessage>> then) {
-        FetchedMessage.Run run = FetchedMessage.Run.of(result, asked);
+    void read(Result result, long submittedAt, Consumer<List<FetchedMessage>> then) {
+        FetchedMessage.Run run = FetchedMessage.Run.of(result, submittedAt);
         if (run == null) {
             then.accept(List.of()); // the queue is empty or was deleted
             return;
