@@ -5,7 +5,7 @@
  * <p>Read in this order:
  *
  * <ul>
- *   <li>{@code ClientRequest} and {@code ClientResponse}: the wire protocol, in the body of {@code POST /client}.
+ *   <li>{@code ClientRequest} and {@code ProtocolResponse}: the wire protocol, in the body of {@code POST /client}.
  *   <li>{@code ClientService}: the server side. It tags each command with the client's request number, so that the
  *       state machine applies it only once. {@code WaitingClients} wakes long-polling clients, at most one per message.
  *   <li>{@code RemoteReplica}: the client side. {@code RequestSender} numbers the requests, sends one at a time, and
