@@ -4,17 +4,17 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
- * The format of a backup: 8 bytes {@code RQBACK}, 0, version 1; one frame as in {@link TransferFormat}, with type 0; then a
- * whole stream of that format, which ends with its last frame. Backups are kept for years: each release reads those of all
- * releases before it.
+ * The format of a backup: 8 bytes {@code RQBACK}, 0, version 1; one frame as in {@link TransferFormat}, with type 0;
+ * then a complete stream of that format, which ends with its last frame. Backups are kept for years: each release reads
+ * those of all releases before it.
  *
  * <pre>
- * type 0:  i64  the wall clock when it was made, in milliseconds since 1970
+ * type 0:  i64  wall-clock time of creation, in milliseconds since 1970
  *          u8   1 = the clocks are known
  *          i64  term, i64 time, i64 how far the wall clock is ahead, u8 1 = shared, as in {@link ClockNote}; else zeros
  * </pre>
  *
- * Readers ignore what follows in that frame.
+ * Readers ignore any further bytes in that frame.
  */
 final class BackupFormat {
     static final long MAGIC = 0x52514241434B0001L;
@@ -37,7 +37,11 @@ final class BackupFormat {
                 .array();
     }
 
-    /** @throws BufferUnderflowException if it is too short */
+    /**
+     * Decodes the payload of the origin frame.
+     *
+     * @throws BufferUnderflowException if the payload is too short
+     */
     static BackupOrigin origin(byte[] payload) {
         ByteBuffer in = ByteBuffer.wrap(payload);
         long millis = in.getLong();

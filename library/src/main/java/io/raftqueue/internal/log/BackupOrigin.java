@@ -3,9 +3,9 @@ package io.raftqueue.internal.log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a backup was made.
+ * The creation time of a backup.
  *
- * @param millis by the wall clock, since 1970
- * @param clock the clocks of the cluster at that time; null if the node did not know them
+ * @param millis wall-clock time in epoch milliseconds
+ * @param clock the cluster's clocks at that time, or null if the node did not know them
  */
 public record BackupOrigin(long millis, @Nullable ClockNote clock) {}

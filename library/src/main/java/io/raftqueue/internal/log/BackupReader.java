@@ -8,20 +8,20 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads a backup from its first byte to its last, and compares it with its checksums. Nothing of it may be believed before
- * {@link #readAll} has returned. Only one frame is in memory.
+ * Reads a backup sequentially and verifies its checksums, holding one frame in memory. The content must not be trusted
+ * until {@link #readAll} has returned.
  */
 public final class BackupReader {
     /**
-     * What a whole backup has.
+     * A summary of a valid backup.
      *
      * @param index of the last log entry that it covers
-     * @param messages how many wait in it, in whatever state
+     * @param messages the number of messages in it, in any state
      * @param bytes its length
      */
     public record Content(BackupOrigin origin, long index, long term, long messages, long bytes) {}
 
-    /** Gets the frames of the snapshot in the backup, each one after it was checked. */
+    /** Receives each frame of the backup's snapshot after it has been verified. */
     interface Sink {
         void take(byte[] frame) throws IOException;
     }
@@ -35,16 +35,16 @@ public final class BackupReader {
         this.sink = sink;
     }
 
-    /** Reads a backup to its end. Changes nothing. */
+    /** Verifies a backup without changing anything. */
     public static Content check(InputStream in) throws IOException {
         return readAll(in, frame -> {});
     }
 
     /**
-     * Reads a backup into an empty log. A crash before this returns leaves the log as it was, or with the whole backup.
+     * Restores a backup into an empty log. Atomic: after a crash the log is either unchanged or fully restored.
      *
-     * @throws DamagedBackupException if it is no whole backup; the log is as it was
-     * @throws NoSpaceException if there is no room for it; the log is as it was
+     * @throws DamagedBackupException if the backup is incomplete or corrupt; the log is unchanged
+     * @throws NoSpaceException if the disk is full; the log is unchanged
      */
     public static Content restore(InputStream in, SegmentedLog log) throws IOException {
         try (IncomingSnapshot snapshot = log.receiveSnapshot()) {
@@ -67,10 +67,15 @@ public final class BackupReader {
     }
 
     private static NoSpaceException noRoom() {
-        return new NoSpaceException("there is no room for the backup: make some, or give another place", null);
+        return new NoSpaceException(
+                "not enough disk space for the backup: free some space or choose another directory", null);
     }
 
-    /** @throws DamagedBackupException if it is no whole backup; then forget what the sink got */
+    /**
+     * Reads a backup to its end.
+     *
+     * @throws DamagedBackupException if it is incomplete or corrupt; the caller must discard what the sink received
+     */
     static Content readAll(InputStream in, Sink sink) throws IOException {
         BackupReader reader = new BackupReader(in, sink);
         try {
@@ -135,7 +140,7 @@ public final class BackupReader {
         return all;
     }
 
-    /** The next frame, whose checksum is right. */
+    /** Reads the next frame and verifies its checksum. */
     private byte[] frame() throws IOException {
         byte[] head = bytes(TransferFormat.FRAME_HEAD);
         int length = ByteBuffer.wrap(head).getInt(1);
@@ -162,7 +167,9 @@ public final class BackupReader {
         return Arrays.copyOfRange(frame, TransferFormat.FRAME_HEAD, end);
     }
 
-    /** Grows with what arrives: a damaged length allocates nothing. */
+    /**
+     * Reads exactly {@code count} bytes. The buffer grows as data arrives, so a corrupt length cannot exhaust memory.
+     */
     private byte[] bytes(int count) throws IOException {
         byte[] read = in.readNBytes(count);
         at += read.length;

@@ -5,9 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache for large entries. Reading one message from disk reads its whole entry, and this keeps the bodies of the next
- * messages in it. The entry itself may be as large as the whole cache for old entries, so a caller that reads several
- * such entries in turn would otherwise read a whole entry for each message.
+ * A read-ahead cache of message bodies from large entries. Reading one message from disk reads its whole entry, which
+ * may fill the entry read cache by itself. Without this cache, a caller that alternates between such entries would read
+ * a whole entry per message.
  */
 final class BodiesAhead {
     private static final int PIECE_BYTES = 256 << 10;
@@ -15,7 +15,7 @@ final class BodiesAhead {
 
     private record Piece(long queueUid, long firstId, List<byte[]> bodies) {}
 
-    /** The newest piece is first. */
+    /** Newest chunk first. */
     private volatile List<Piece> pieces = List.of();
 
     byte @Nullable [] body(long queueUid, long id) {
@@ -28,7 +28,7 @@ final class BodiesAhead {
         return null;
     }
 
-    /** Keeps up to {@code count} messages from {@code firstId} on, which are in the payload from {@code slot} on. */
+    /** Caches up to {@code count} messages starting at {@code firstId}, which begin at {@code slot} of the payload. */
     void keep(long queueUid, long firstId, int count, byte[] payload, int slot, BodyReader reader) {
         List<byte[]> bodies = new ArrayList<>();
         long bytes = 0;

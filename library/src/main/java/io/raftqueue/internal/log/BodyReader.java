@@ -1,10 +1,10 @@
 package io.raftqueue.internal.log;
 
-/** Finds messages in an entry's payload, whose format the log does not know. Pure; callable from any thread. */
+/** Extracts messages from an entry's payload, which is opaque to the log. Pure and thread-safe. */
 @FunctionalInterface
 public interface BodyReader {
     /**
-     * The encoded body of one message of an entry.
+     * Returns the encoded body of one message of an entry.
      *
      * @param slot number of the message within the entry, from 0
      */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the bodies of messages, from their entry in memory or on disk, or a {@link CompactedFile}. Thread-safe. */
 final class BodyStore {
     private static final int MOST_AT_ONCE = 4096;
-    /** Entries of at least this size are large: few of them fit into the cache for old entries. */
+    /** The size above which an entry counts as large: few such entries fit into the read cache. */
     private static final int LARGE = 1 << 20;
     /** Copying a message out of an entry up to this size takes less time than waking another thread. */
     private static final int SMALL = 256 << 10;
@@ -22,7 +22,7 @@ final class BodyStore {
         this.format = format;
     }
 
-    /** The body of a message, or null if it is not stored any more. */
+    /** Returns the body of a message, or null if it is no longer stored. */
     byte @Nullable [] body(long queueUid, long id) {
         QueueBodies queue = parts.messages.queue(queueUid);
         if (queue == null || !queue.isReadable(id)) {
@@ -45,7 +45,7 @@ final class BodyStore {
                 : format.body(entry.payload(), place.slot());
     }
 
-    /** The body if that is fast: its entry is in memory and not large. Otherwise null. */
+    /** Returns the body if its entry is cached and small, otherwise null. */
     byte @Nullable [] bodyAtHand(long queueUid, long id) {
         QueueBodies queue = parts.messages.queue(queueUid);
         RunList.Place place = queue == null ? null : queue.place(id);
@@ -94,9 +94,10 @@ final class BodyStore {
     }
 
     /**
-     * The first of these messages, as one record of a transfer. It ends with the message that reaches
-     * {@value CompactedFileWriter#RECORD_BYTES} bytes, or after {@value #MOST_AT_ONCE} messages. Receivers use the same
-     * rule to compute where the stream continues after messages that they already have. Null if a message is missing.
+     * Returns the leading messages of the range as one transfer record, or null if a message is missing. The record
+     * ends with the message that reaches {@value CompactedFileWriter#RECORD_BYTES} bytes, or after {@value
+     * #MAX_BATCH_MESSAGES} messages. Receivers apply the same rule to compute the stream offset after messages that
+     * they already have.
      */
     byte @Nullable [] record(MessageRange wanted) {
         QueueBodies queue = parts.messages.queue(wanted.queueUid());

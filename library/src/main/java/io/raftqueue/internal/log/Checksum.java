@@ -4,7 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/** CRC-32C of the directory's incarnation and the data, so that no other record or body matches. */
+/**
+ * A CRC-32C salted with the directory's incarnation, so that a foreign record or a message body cannot pass as a
+ * record.
+ */
 final class Checksum {
     /** For data that is read without an incarnation. */
     static final Checksum UNSALTED = new Checksum(new UUID(0, 0));
@@ -31,7 +34,7 @@ final class Checksum {
         return (int) crc.getValue();
     }
 
-    /** For data that arrives in pieces. */
+    /** Starts an incremental checksum. */
     CRC32C start() {
         CRC32C crc = new CRC32C();
         crc.update(salt, 0, salt.length);

@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@value #NAME}, with one {@link ClockNote}. It is written a few times a second at most and forced only at a clean
- * stop, or when the older note would mislead: after a power cut it may be some seconds older. A file that is missing or
- * broken is no damage: then no time counts as passed while the node was down.
+ * The file {@value #NAME}, which holds one {@link ClockNote}. It is written at most a few times per second and fsynced
+ * only on graceful shutdown or when the previous value would mislead, so after a power loss it may be a few seconds
+ * stale. A missing or invalid file is not corruption: the downtime then counts as zero.
  *
  * <pre>
  *  0  i32  magic, version in the last byte
@@ -54,7 +54,7 @@ final class ClockFile implements AutoCloseable {
         return whole ? new ClockNote(b.getLong(4), b.getLong(12), b.getLong(20), b.get(28) == 1) : null;
     }
 
-    /** On a full disk the older note may stay: it is valid, too. */
+    /** Writes the checkpoint. On a full disk the previous one may remain, which is also valid. */
     void write(ClockNote note) throws IOException {
         ByteBuffer b = ByteBuffer.allocate(BYTES);
         b.putInt(MAGIC).putLong(note.term()).putLong(note.time()).putLong(note.wallAhead());
@@ -62,7 +62,7 @@ final class ClockFile implements AutoCloseable {
         file.writeIfRoom(b.putInt(checksum.of(b.array(), 0, CHECKSUM_AT)).flip(), 0);
     }
 
-    /** Forces the last note, if there is room. */
+    /** Fsyncs the last checkpoint unless the disk is full. */
     void force() throws IOException {
         file.forceIfRoom();
     }

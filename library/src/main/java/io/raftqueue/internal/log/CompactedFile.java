@@ -13,8 +13,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with bodies that are not in the log any more. They were copied out of segments with few needed messages, or
- * came with an installed snapshot. The file never changes after it got its name. It is a segment file, and each record
+ * A file with bodies that are no longer in the log. They were copied out of segments with few live messages, or came
+ * with an installed snapshot. The file is immutable once published. It is a segment file, and each record
  * ({@link RecordFormat}, numbered from 1) has messages of one queue with consecutive ids:
  *
  * <pre>
@@ -67,7 +67,7 @@ final class CompactedFile {
         }
     }
 
-    /** Returns false if the runs are impossible in a file of this size. */
+    /** Reads the runs. Returns false if they are invalid for a file of this size. */
     private boolean readRuns(ByteBuffer in) {
         try {
             long queues = RunList.varint(in);
@@ -83,7 +83,7 @@ final class CompactedFile {
             }
             return true;
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            return false; // the checksum matches, but the content is impossible
+            return false; // the checksum matches, but the content is invalid
         }
     }
 
@@ -97,7 +97,7 @@ final class CompactedFile {
     }
 
     /**
-     * The number of messages in a record.
+     * Returns the number of messages in a record.
      *
      * @throws IllegalArgumentException if the lengths in the payload do not match its size
      */
@@ -142,7 +142,7 @@ final class CompactedFile {
         return body;
     }
 
-    /** The payload of a record, or null if the file was deleted. */
+    /** Returns the payload of a record, or null if the file was deleted. */
     byte @Nullable [] read(long ordinal, FailureGate gate, String path) {
         if (!segment.acquire()) {
             return null;
@@ -170,7 +170,7 @@ final class CompactedFile {
         }
     }
 
-    /** The number of messages of the queue in this file with {@code from <= id < to}. */
+    /** Returns the number of messages of the queue in this file with {@code from <= id < to}. */
     long count(long uid, long from, long to) {
         RunList list = runs.get(uid);
         long[] count = new long[1];

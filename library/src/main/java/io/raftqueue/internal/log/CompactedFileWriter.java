@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Writes one {@link CompactedFile} under a temporary name, and renames it when it is complete and forced. */
+/** Writes one {@link CompactedFile} under a temporary name, and renames it when it is complete and fsynced. */
 final class CompactedFileWriter implements AutoCloseable {
     /** Size of the messages in one record. It is small, because reading one message reads its whole record. */
     static final int RECORD_BYTES = 64 << 10;
@@ -39,7 +39,7 @@ final class CompactedFileWriter implements AutoCloseable {
         return name + DataDirectory.TEMPORARY;
     }
 
-    /** The payload of a record with these messages, whose ids are consecutive. */
+    /** Encodes the payload of a record from messages with consecutive ids. */
     static byte[] payload(long uid, long firstId, List<byte[]> bodies) {
         int size = sizeOf(bodies);
         ByteBuffer b = ByteBuffer.allocate(size).putLong(uid).putLong(firstId).putInt(bodies.size());
@@ -88,7 +88,7 @@ final class CompactedFileWriter implements AutoCloseable {
         return messages;
     }
 
-    /** Completes, forces and renames the file. Its name is on disk after the next sync of the directory. */
+    /** Completes, fsyncs and renames the file. The rename is durable after the next directory fsync. */
     String publish() throws IOException {
         long summaryAt = segment.end();
         byte[] summary = SegmentSummary.encode(segment, new TermIndex(), new InternalIndex(), parts.checksum, out -> {

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The compacted files, oldest first. If several have a message, the newest one counts. */
+/** The compacted files, oldest first. If several contain a message, the newest wins. */
 final class CompactedFiles {
     private static final long RECENT_BYTES = MemoryLimits.ofThisProcess().compactedReadCache();
 
@@ -54,7 +54,7 @@ final class CompactedFiles {
         return files;
     }
 
-    /** Starts a new file. Several threads call this, but no two files get the same number. */
+    /** Starts a new file with a unique sequence number. Thread-safe. */
     CompactedFileWriter newWriter(long installedWith) throws IOException {
         return new CompactedFileWriter(parts, nextSequence.getAndIncrement(), installedWith);
     }
@@ -97,11 +97,11 @@ final class CompactedFiles {
                     return CompactedFile.bodyAt(payload, place.slot());
                 }
             }
-        } while (now != files); // a file that was deleted meanwhile left its bodies in a newer one
+        } while (now != files); // the bodies of a concurrently deleted file are in a newer one
         return null;
     }
 
-    /** Caches the record, because the next messages in it are mostly read soon. */
+    /** Reads a record through the cache, because its following messages are usually read next. */
     private byte @Nullable [] record(CompactedFile file, long ordinal) {
         Key key = new Key(file, ordinal);
         synchronized (recent) {

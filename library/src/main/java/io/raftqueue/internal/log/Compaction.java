@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Copies the messages that are still needed out of old files into a new one, so that the old ones can go. */
+/** Copies the live messages of old files into a new one, so that the old files can be deleted. */
 final class Compaction implements AutoCloseable {
-    /** Most bytes to copy at a time, because other work waits on the same thread. */
+    /** The byte limit of one compaction, because other work waits for the same thread. */
     private static final long MOST_BYTES = 8 << 20;
 
     /** Messages with consecutive ids in one record of a compacted file. */
@@ -29,7 +29,7 @@ final class Compaction implements AutoCloseable {
         return copied + looked >= MOST_BYTES;
     }
 
-    /** Copies the needed messages, or none if they have more than {@code most} bytes; then it returns false. */
+    /** Copies a segment's live messages. Copies nothing and returns false if they exceed {@code maxBytes}. */
     boolean copy(Segment segment, long most) throws IOException {
         Records records = new Records(most);
         for (QueueBodies queue : parts.messages.queues()) {
@@ -46,7 +46,7 @@ final class Compaction implements AutoCloseable {
         return write(records);
     }
 
-    /** As above, for compacted files, by queue and id. */
+    /** Like {@link #copy(Segment, long)} for compacted files, ordered by queue and id. */
     boolean copy(List<CompactedFile> files, long most) throws IOException {
         Records records = new Records(most);
         TreeSet<Long> uids = new TreeSet<>();
@@ -117,7 +117,7 @@ final class Compaction implements AutoCloseable {
         return true;
     }
 
-    /** Puts the copies on disk and in use. After this, the old files may be deleted. */
+    /** Makes the copies durable and visible to readers. The old files may then be deleted. */
     void publish() throws IOException {
         CompactedFileWriter open = writer;
         if (open != null && open.messages() > 0) {

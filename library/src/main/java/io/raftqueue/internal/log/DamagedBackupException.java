@@ -2,7 +2,7 @@ package io.raftqueue.internal.log;
 
 import java.io.IOException;
 
-/** A backup that cannot be believed: it is cut off, damaged, or something else. The message says where. */
+/** Thrown if a file is truncated, corrupt or not a backup. The message gives the position. */
 public final class DamagedBackupException extends IOException {
     private static final long serialVersionUID = 1L;
 

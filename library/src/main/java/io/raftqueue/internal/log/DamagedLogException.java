@@ -3,7 +3,7 @@ package io.raftqueue.internal.log;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import org.jspecify.annotations.Nullable;
 
-/** Acknowledged data may be damaged or missing on disk: the node must not use this directory any more. */
+/** Thrown if acknowledged data may be corrupt or missing on disk. The node must stop using the directory. */
 public final class DamagedLogException extends LogException {
     private static final long serialVersionUID = 1L;
 

@@ -14,22 +14,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's data directory. Opening it locks it for this process, checks its format and owner, and counts the start.
+ * A node's data directory. Opening it locks it for this process, checks its format and owner, and advances the epoch.
  *
  * <pre>
- * LOCK                        held for life; says by whom
+ * LOCK                        held while open; names the owner
  * FORMAT                      "raftqueue-data 1"; 2 since {@link #beginGeneration}, which release 0.1 would overlook
  * node.id                     {@link IdentityFile}: name, incarnation, epoch, cluster
  * raft-state                  {@link TermAndVote}: term, vote
- * durable                     {@link DurableMark}: how far the log is surely on disk
- * clock                       {@link ClockFile}: the time, for when all members are down
+ * durable                     {@link DurableMark}: the durable watermark of the log
+ * clock                       {@link ClockFile}: the cluster time, for a full cluster outage
  * log-000000000001.seg        {@link SegmentHeader}, {@link RecordFormat}: the entries
  * log-000000000001.idx        {@link SegmentSummary} of a full segment
  * carried-000000000001.seg    {@link CompactedFile}: bodies without their entries
  * snapshot-000000000001.snap  {@link SnapshotFile}: the state without the bodies
- * reserve                     room that is given up when the device is full
- * restored                    {@link RestoredFile}: others may know more than this directory
- * *.tmp                       left over from something that was never published; removed at start
+ * reserve                     space that is released when the disk is full
+ * restored                    {@link RestoredFile}: other nodes may have newer data
+ * *.tmp                       leftovers of unpublished files; removed at start
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
@@ -59,10 +59,10 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Opens the directory; an empty one becomes that of the given node. This takes over {@code disk}, and closes it
-     * also if it throws.
+     * Opens the directory; an empty one is initialized for the given node. Takes ownership of {@code disk} and closes
+     * it on failure.
      *
-     * @param nodeName empty for the name in the directory
+     * @param nodeName the node's name, or empty to use the stored one
      * @param uuids random ids, for the incarnation of a new directory and the next epoch of an old one
      * @throws DirectoryInUseException if another process uses it
      * @throws WrongDirectoryException if it belongs to another node or has a newer format
@@ -90,7 +90,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private static IdentityFile openLocked(DiskDirectory disk, String nodeName, Supplier<UUID> uuids)
             throws IOException {
-        disk.sync(); // file names that a killed process left may not be on disk yet
+        disk.sync(); // directory entries left by a killed process may not be durable yet
         List<String> names = disk.list();
         checkFormat(disk, names);
         for (String name : names) {
@@ -108,7 +108,7 @@ public final class DataDirectory implements AutoCloseable {
         return IdentityFile.create(disk, nodeName, uuids.get());
     }
 
-    /** Throws if there are files of a node, but no identity. */
+    /** Throws if the directory has a node's files but no identity. */
     static void checkUnused(DiskDirectory disk, List<String> names) {
         for (String name : names) {
             if (SegmentHeader.sequenceOf(name) >= 0 || name.equals(TermAndVote.NAME)) {
@@ -128,7 +128,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Whether a temporary file is from a node. Others stay, because the directory may have been given by mistake. */
+    /**
+     * Whether a node created this temporary file. Other files are kept, because the directory may have been specified
+     * by mistake.
+     */
     private static boolean isOurTemporary(String name) {
         if (!name.endsWith(TEMPORARY)) {
             return false;
@@ -182,7 +185,7 @@ public final class DataDirectory implements AutoCloseable {
         return identity.identity();
     }
 
-    /** Stores which cluster this node entered, on disk when it returns. Throws if it belongs to another one. */
+    /** Durably records the cluster that this node joined. Throws if the directory belongs to another cluster. */
     public void adoptCluster(UUID clusterId) {
         @Nullable UUID noted = identity.identity().clusterId();
         if (clusterId.equals(noted) && !identity.identity().begins()) {
@@ -196,20 +199,20 @@ public final class DataDirectory implements AutoCloseable {
         try {
             identity.adoptCluster(clusterId, false);
         } catch (IOException e) {
-            throw new LogFailedException("cannot note cluster " + clusterId + " in " + disk.path() + ": " + e, e);
+            throw new LogFailedException("cannot record cluster " + clusterId + " in " + disk.path() + ": " + e, e);
         }
     }
 
     /**
-     * Begins a new generation: at its next start, this node becomes the only member of a new cluster, which goes on with all
-     * that this directory has. Ids, receipts and terms go on far above all that were ever given out. Members of the old cluster
-     * are strangers to the new one, until they come with an empty directory.
+     * Starts a new generation: at its next start, this node becomes the only member of a new cluster that keeps all
+     * data in this directory. Ids, receipts and terms resume far above any that were ever issued. The new cluster
+     * rejects members of the old one until they rejoin with an empty directory.
      *
-     * <p>The entries and snapshots stay as they are, so this takes a moment whatever the directory holds. It takes effect by one
-     * atomic write: a crash leaves the directory in its old cluster or in the new one, and it can be done again.
+     * <p>Entries and snapshots are untouched, so this is fast regardless of the amount of data. It takes effect with
+     * one atomic write: a crash leaves the directory in either the old or the new cluster, and the call can be retried.
      *
-     * @param random from which the new cluster gets its id
-     * @throws WrongDirectoryException if there is nothing to go on with
+     * @param random the source of the new cluster's id
+     * @throws WrongDirectoryException if the directory holds no cluster data
      */
     public void beginGeneration(UUID random) {
         UUID clusterId = NodeIdentity.idOfGeneration(random);
@@ -217,21 +220,21 @@ public final class DataDirectory implements AutoCloseable {
             if (!disk.list().contains(TermAndVote.NAME)) {
                 throw new WrongDirectoryException("data directory " + disk.path() + " holds no data of a cluster");
             }
-            // An older release would go on in the old cluster, and forget the new one.
+            // An older release would resume in the old cluster and drop the new one.
             writeFormat(disk, FORMAT);
-            // Ids that were lost go first: if only this is done, they go on far above in the old cluster, which harms
-            // nobody.
+            // Skip past lost ids first. After a crash here, ids jump ahead in the old cluster, which is harmless.
             RestoredFile.make(disk);
             identity.adoptCluster(clusterId, true);
         } catch (IOException e) {
-            throw new LogFailedException("cannot begin cluster " + clusterId + " in " + disk.path() + ": " + e, e);
+            throw new LogFailedException(
+                    "cannot start a new generation as cluster " + clusterId + " in " + disk.path() + ": " + e, e);
         }
     }
 
     /**
      * Recovers the log.
      *
-     * @param background runs preallocation and copying; {@code Runnable::run} in simulations
+     * @param background runs preallocation and compaction; {@code Runnable::run} in simulations
      */
     public SegmentedLog openLog(LogOptions options, BodyReader bodies, Executor background) {
         try {

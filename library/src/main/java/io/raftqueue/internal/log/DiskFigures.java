@@ -1,10 +1,10 @@
 package io.raftqueue.internal.log;
 
 /**
- * The space on the disk of the data directory, at the last check.
+ * Disk space of the data directory as of the last check.
  *
  * @param usableBytes bytes that can still be written
- * @param watermarkBytes sends are refused below this number of usable bytes
+ * @param watermarkBytes sends are rejected below this number of usable bytes
  */
 public record DiskFigures(long usableBytes, long watermarkBytes) {
     public boolean belowWatermark() {

@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The file {@value #NAME}: the last entry that is surely on disk, and the last one that is known to be committed. It is
- * written after each fsync of the log, but not forced itself, so it costs no time. It survives the end of the process;
- * after a power cut it may be older. It tells recovery that a broken record before the first entry is damage, not an
- * incomplete write; and a follower that only a restored leader can contradict entries up to the second one.
+ * The file {@value #NAME}, which holds two watermarks: the durable index and the highest known commit index. It is
+ * written after each fsync of the log but is not fsynced itself, so it adds no latency. It survives a process crash and
+ * may be stale after a power loss. Recovery treats an invalid record at or below the durable index as corruption rather
+ * than a torn write. A follower knows that only a restored leader can conflict with entries up to the commit index.
  *
  * <pre>
  *  0  i32  magic, version in the last byte
@@ -50,7 +50,10 @@ final class DurableMark implements AutoCloseable {
         return mark;
     }
 
-    /** The marked index, or 0 if there is no mark of this generation. A missing mark is no damage. */
+    /**
+     * Returns the durable index, or 0 if there is no watermark for this generation. A missing watermark is not
+     * corruption.
+     */
     long read(long generation) throws IOException {
         if (file.size() < BYTES) {
             return 0;
@@ -71,19 +74,22 @@ final class DurableMark implements AutoCloseable {
         return whole && b.getLong(COMMITTED_AT) == generation ? b.getLong(COMMITTED_AT + 8) : 0;
     }
 
-    /** The last entry that is known to be committed; 0 if none is. */
+    /** Returns the highest known commit index, or 0. */
     long committed() {
         return committed;
     }
 
-    /** The next {@link #write} stores it. For the raft thread, which knows less than the mark right after a start. */
+    /**
+     * Raises the commit index, which the next {@link #write} stores. Called on the Raft thread, whose commit index may
+     * be lower than the stored one right after startup.
+     */
     void committed(long index) {
         if (index > committed) {
             committed = index;
         }
     }
 
-    /** On a full disk the older mark may stay: it is valid, too. */
+    /** Writes the watermarks. On a full disk the previous ones may remain, which are also valid. */
     void write(long generation, long index) throws IOException {
         buffer.clear();
         buffer.putInt(MAGIC).putLong(generation).putLong(index);
@@ -97,12 +103,12 @@ final class DurableMark implements AutoCloseable {
         }
     }
 
-    /** Whether {@link #write} with this index would store a newer committed entry. */
+    /** Whether {@link #write} with this index would store a higher commit index. */
     boolean knowsMore(long index) {
         return Math.min(committed, index) > storedCommitted;
     }
 
-    /** Forces the last mark, if there is room. Call it at a clean stop. */
+    /** Fsyncs the watermarks unless the disk is full. Called on graceful shutdown. */
     void force() throws IOException {
         file.forceIfRoom();
     }

@@ -3,12 +3,12 @@ package io.raftqueue.internal.log;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers the first failure of the log. Then {@link #check} throws, so that nothing that was lost is promised. */
+/** Records the log's first failure. From then on {@link #check} throws, so that lost data is never acknowledged. */
 final class FailureGate {
     private final String path;
     private final boolean goesOn;
     private volatile @Nullable Throwable cause;
-    /** The same for people: what was done, where, and what to do now. */
+    /** The failure as reported to operators: operation, path and remedy. */
     private volatile @Nullable LogException report;
 
     private volatile boolean closed;
@@ -18,7 +18,9 @@ final class FailureGate {
         this(path, false);
     }
 
-    /** @param goesOn whether a failure is the matter of one call only, because nothing is promised */
+    /**
+     * @param nonFatal whether a failure affects only the failing call, because this log acknowledges nothing
+     */
     FailureGate(String path, boolean goesOn) {
         this.path = path;
         this.goesOn = goesOn;
@@ -37,7 +39,7 @@ final class FailureGate {
         }
     }
 
-    /** The log is closed. Errors from now on are not failures of the disk. */
+    /** Marks the log as closed. Later errors do not count as disk failures. */
     void close() {
         closed = true;
     }
@@ -56,7 +58,7 @@ final class FailureGate {
         }
     }
 
-    /** Remembers a failure, and returns the exception for the caller to throw. */
+    /** Records a failure and returns the exception for the caller to throw. */
     LogException fail(String doing, Throwable failure) {
         if (closed) {
             return new LogFailedException("the log in " + path + " was closed while " + doing, failure);
@@ -65,8 +67,8 @@ final class FailureGate {
                 ? damaged
                 : new LogFailedException(
                         doing + " in " + path + " failed: " + failure
-                                + ". What was not yet acknowledged may be lost; the log takes nothing more."
-                                + " Look after the disk, then start the node again",
+                                + ". Unacknowledged writes may be lost, and the log accepts no more writes."
+                                + " Check the disk, then restart the node",
                         failure);
         if (goesOn) {
             return described;

@@ -9,7 +9,7 @@ final class IdGaps {
 
     private List<Gap> gaps = new ArrayList<>();
 
-    /** Begins with all ids of {@code from <= id < to} missing. */
+    /** Starts with all ids in {@code from <= id < to} missing. */
     IdGaps(long from, long to) {
         add(gaps, from, to);
     }
@@ -33,7 +33,7 @@ final class IdGaps {
         gaps = left;
     }
 
-    /** The ids of {@code from <= id < to} that were found, in order. */
+    /** Returns the ids in {@code from <= id < to} that were found, in order. */
     List<MessageRange> between(long queueUid, long from, long to) {
         List<MessageRange> found = new ArrayList<>();
         long next = from;

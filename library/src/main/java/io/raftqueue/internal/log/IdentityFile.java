@@ -14,7 +14,7 @@ import java.util.UUID;
  * <pre>
  *  0  16   incarnation
  * 16  i64  epoch
- * 24  u8   1 = the cluster is known; 2 = and this node's next start begins it
+ * 24  u8   1 = the cluster is known; 2 = and this node's next start bootstraps it
  * 25  16   cluster id, else zeros
  * 41  u16  length of the name
  * 43  …    name of the node, UTF-8
@@ -44,10 +44,10 @@ final class IdentityFile implements AutoCloseable {
     }
 
     /**
-     * Begins the next epoch, a random step after the last one. So if the directory is replaced by an older copy, its
-     * next epoch differs from the one that followed before.
+     * Opens the file and advances the epoch by a random step, so that a restored older copy of the directory does not
+     * repeat an epoch.
      *
-     * @param name empty for the name in the directory; a directory without one takes it
+     * @param name the node's name, or empty to use the stored one; a directory without a name adopts it
      */
     static IdentityFile openNextEpoch(DiskDirectory disk, String name, UUID random) throws IOException {
         SlotFile file = SlotFile.open(disk, NAME, MAGIC, Checksum.UNSALTED);
@@ -76,7 +76,7 @@ final class IdentityFile implements AutoCloseable {
         }
     }
 
-    /** Reads the identity without beginning an epoch, for inspection. */
+    /** Reads the identity for inspection, without advancing the epoch. */
     static NodeIdentity read(DiskDirectory disk) throws IOException {
         try (SlotFile file = SlotFile.open(disk, NAME, MAGIC, Checksum.UNSALTED)) {
             return decode(disk, file.content());

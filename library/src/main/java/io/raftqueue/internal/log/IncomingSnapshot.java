@@ -12,17 +12,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives another member's {@link OutgoingSnapshot}, and replaces the whole log by it when it is complete. A crash
+ * Receives another member's {@link OutgoingSnapshot}, and replaces the whole log with it when it is complete. A crash
  * before {@link #install()} has returned leaves either the old state or the new one.
  *
  * <p>Bodies are written to compacted files as they arrive. These files have the snapshot's index, and are valid only
  * after it is published; after a crash before that, the next start removes them. Bodies that this log already has are
- * not sent: this asks the sender to continue after them.
+ * not sent: the receiver asks the sender to skip them.
  */
 public final class IncomingSnapshot implements AutoCloseable {
-    /** Most bytes that wait in memory while the disk is full. */
+    /** The maximum number of bytes buffered while the disk is full. */
     private static final int MOST_PENDING = 4 << 20;
-    /** Most bytes to take from the own log after one piece: the sender reads as many to find the next offset. */
+    /**
+     * The maximum number of bytes copied from the local log per chunk. The sender must read as many to find the next
+     * offset.
+     */
     private static final long OWN_AT_ONCE = 32 << 20;
 
     private final LogParts parts;
@@ -43,7 +46,7 @@ public final class IncomingSnapshot implements AutoCloseable {
 
     @GuardedBy("this")
     private long messages;
-    /** The messages to receive: {@link #ofRange} messages of the range at {@link #range} are here. */
+    /** The messages to receive. Of the range at {@link #range}, {@link #receivedInRange} have arrived. */
     @GuardedBy("this")
     private List<MessageRange> ranges = List.of();
 
@@ -67,7 +70,7 @@ public final class IncomingSnapshot implements AutoCloseable {
 
     @GuardedBy("this")
     private boolean lackedRoom;
-    /** Whether a message in the own log differs from the received one: then nothing more is taken from it. */
+    /** Whether a local message differs from the received one. If so, the local log is no longer used as a source. */
     @GuardedBy("this")
     private boolean differs;
 
@@ -77,7 +80,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         this.installed = installed;
     }
 
-    /** The offset at which the sender has to continue. */
+    /** Returns the offset from which the sender must continue. */
     public synchronized long offset() {
         return offset;
     }
@@ -86,7 +89,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         return complete;
     }
 
-    /** Adds a piece, if it begins at {@link #offset()}. Returns the next offset. */
+    /** Appends a chunk if it starts at {@link #offset()}. Returns the next expected offset. */
     public synchronized long write(long at, byte[] piece) {
         parts.gate.check();
         if (lackedRoom && !closed) {
@@ -136,7 +139,7 @@ public final class IncomingSnapshot implements AutoCloseable {
             used = 0;
             takeOwn();
         } catch (DiskFullException noRoom) {
-            lackedRoom = true; // the frame stays in memory, and is written with the next piece
+            lackedRoom = true; // the frame stays buffered and is written with the next chunk
         } catch (IOException e) {
             throw parts.gate.fail("receiving a snapshot", e);
         } catch (IllegalArgumentException | BufferUnderflowException nonsense) {
@@ -174,7 +177,10 @@ public final class IncomingSnapshot implements AutoCloseable {
         return false;
     }
 
-    /** Returns false if the messages before are lost: an fsync failed for want of room, and the next one would not. */
+    /**
+     * Writes a record. Returns false if earlier messages were lost: an fsync failed on a full disk, and a retry would
+     * falsely succeed.
+     */
     @GuardedBy("this")
     private boolean add(TransferredSnapshot known, byte[] payload, int count) throws IOException {
         CompactedFileWriter open = writer;
@@ -184,7 +190,7 @@ public final class IncomingSnapshot implements AutoCloseable {
             } catch (DiskFullException lost) {
                 return false;
             }
-            writer = null; // now, because the next file may find no room
+            writer = null; // cleared now, because creating the next file may fail on a full disk
             open = null;
         }
         if (open == null) {
@@ -197,7 +203,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         return true;
     }
 
-    /** Takes the next frames from the own log, as long as it has all their messages. */
+    /** Copies the next frames from the local log for as long as it has all their messages. */
     @GuardedBy("this")
     private void takeOwn() throws IOException {
         TransferredSnapshot known = snapshot;
@@ -225,7 +231,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         }
     }
 
-    /** The range of the next message; null after the last. */
+    /** Returns the range of the next message, or null after the last one. */
     @GuardedBy("this")
     private @Nullable MessageRange current() {
         if (range < ranges.size() && ofRange == ranges.get(range).count()) {
@@ -253,11 +259,11 @@ public final class IncomingSnapshot implements AutoCloseable {
         return ranges.stream().mapToLong(MessageRange::count).sum();
     }
 
-    /** The data is malformed or lost: receives everything again. */
+    /** Restarts the transfer from the beginning after malformed or lost data. */
     @GuardedBy("this")
     private void restart() {
         discard();
-        differs |= offset > 0; // perhaps the messages from the own log were wrong
+        differs |= offset > 0; // the messages copied from the local log may have been wrong
         pending = new byte[0];
         offset = 0;
         begun = false;
@@ -302,7 +308,8 @@ public final class IncomingSnapshot implements AutoCloseable {
             return stored;
         } catch (DiskFullException e) {
             throw new NoSpaceException(
-                    "no room to install a snapshot in " + parts.disk.path() + " (" + e.getMessage() + ")", e);
+                    "not enough disk space to install a snapshot in " + parts.disk.path() + " (" + e.getMessage() + ")",
+                    e);
         } catch (IOException e) {
             throw parts.gate.fail("installing a snapshot", e);
         } finally {
@@ -311,7 +318,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         }
     }
 
-    /** Ends an unfinished transfer, and deletes what arrived. */
+    /** Aborts an unfinished transfer and deletes the received data. */
     @Override
     public synchronized void close() {
         if (!closed) {

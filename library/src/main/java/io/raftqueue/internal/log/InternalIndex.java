@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.TreeSet;
 
-/** The indexes of the consensus' own few entries. So a start finds the configuration without reading all. */
+/** The indexes of Raft's few internal entries, so that startup finds the configuration without scanning the log. */
 final class InternalIndex {
     @GuardedBy("this")
     private final TreeSet<Long> indexes = new TreeSet<>();

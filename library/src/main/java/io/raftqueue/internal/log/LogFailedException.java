@@ -2,7 +2,7 @@ package io.raftqueue.internal.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** The log failed, and may have lost data that was not acknowledged. It does nothing more until the next start. */
+/** Thrown if the log failed and may have lost unacknowledged data. The log is unusable until the node restarts. */
 public final class LogFailedException extends LogException {
     private static final long serialVersionUID = 1L;
 

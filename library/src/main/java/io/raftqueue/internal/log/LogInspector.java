@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and prints a data directory without changing it, for {@code log verify} and {@code log dump}. It refuses that of
- * a running node, because what that node writes at the moment would look like damage.
+ * Checks and prints a data directory without changing it, for {@code log verify} and {@code log dump}. It rejects the
+ * directory of a running node, because writes in progress would look like corruption.
  */
 public final class LogInspector {
     private static final int DUMPED_BYTES = 24;
@@ -43,8 +43,8 @@ public final class LogInspector {
     /**
      * The result of a check.
      *
-     * @param whole whether a node can start from this directory, and all records are intact
-     * @param lines the content and the damage, for people
+     * @param intact whether a node can start from this directory, and all records are intact
+     * @param lines a human-readable description of the content and any corruption
      */
     public record Report(boolean whole, List<String> lines) {
         public Report {
@@ -56,7 +56,7 @@ public final class LogInspector {
         void of(LogParts parts) throws IOException;
     }
 
-    /** Does the same as a start, and also reads every record. */
+    /** Performs a dry run of recovery and also reads every record. */
     public Report verify() {
         List<String> lines = new ArrayList<>();
         boolean whole = inspect(lines::add, parts -> {
@@ -69,7 +69,7 @@ public final class LogInspector {
         return new Report(whole, lines);
     }
 
-    /** Prints one line for each record. Ends at the first damage with a line about it, and returns false then. */
+    /** Prints one line per record. At the first corruption, prints a line about it and returns false. */
     public boolean dump(Consumer<String> out) {
         return inspect(out, parts -> {
             for (Segment segment : segments(parts)) {
@@ -79,7 +79,7 @@ public final class LogInspector {
         });
     }
 
-    /** Opens the log as a start does. Returns whether there was no damage. */
+    /** Opens the log as startup does. Returns whether it is free of corruption. */
     private boolean inspect(Consumer<String> out, Inspection inspection) {
         try {
             if (tellsOwner(out)) {
@@ -111,7 +111,7 @@ public final class LogInspector {
         }
     }
 
-    /** Whether a node uses the directory. Then a line says which one. */
+    /** Prints the owner and returns true if a node is using the directory. */
     private boolean tellsOwner(Consumer<String> out) throws IOException {
         String owner = disk.lockedBy();
         if (owner != null) {
@@ -129,7 +129,7 @@ public final class LogInspector {
         }
     }
 
-    /** The identity, or null if the first start ended before it wrote one. */
+    /** Returns the identity, or null if the first start was interrupted before writing it. */
     static @Nullable NodeIdentity identity(DiskDirectory disk) throws IOException {
         List<String> names = disk.list();
         DataDirectory.checkFormat(disk, names);

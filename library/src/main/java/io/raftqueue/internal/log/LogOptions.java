@@ -1,16 +1,16 @@
 package io.raftqueue.internal.log;
 
 /**
- * Sizes of the log.
+ * Configuration of the log.
  *
  * @param segmentBytes size of a segment file (default 17 MiB, which is enough for the largest batch of 16 MiB)
  * @param tailCacheBytes memory for the newest entries, so that they need not be read from disk (default 32 MiB)
- * @param retainedBytes most bytes of the log to keep only for members that lack them; never more than half of the free
- *     space, and nothing below the watermark (default 4 GiB)
- * @param watermarkBytes sends are refused below this number of free bytes, or below the share if that is less (default
+ * @param retainedBytes maximum bytes of log retained only for lagging members; never more than half of the free space,
+ *     and nothing below the watermark (default 4 GiB)
+ * @param watermarkBytes sends are rejected below this number of free bytes, or below the share if that is less (default
  *     1 GiB)
- * @param watermarkShare share of the disk (default 0.05)
- * @param fsync false may lose acknowledged messages in a power cut: for tests and measurements only
+ * @param watermarkShare the watermark as a fraction of the disk (default 0.05)
+ * @param fsync false may lose acknowledged messages in a power loss: for tests and benchmarks only
  */
 public record LogOptions(
         int segmentBytes,
@@ -38,7 +38,7 @@ public record LogOptions(
         return new LogOptions(17 << 20, 32L << 20, 4L << 30, 1L << 30, 0.05, true);
     }
 
-    /** The watermark in bytes, for a disk of this size. */
+    /** Returns the watermark in bytes, for a disk of this size. */
     long watermarkOf(long deviceBytes) {
         return Math.min(watermarkBytes, (long) (deviceBytes * watermarkShare));
     }

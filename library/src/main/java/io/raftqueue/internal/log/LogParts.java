@@ -13,13 +13,13 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of an open log. The constructor recovers the log, in steps that depend on those before:
+ * The components of an open log. The constructor recovers the log in steps, each depending on the earlier ones:
  *
  * <ol>
- *   <li>Term and vote: they tell whether a truncation was not finished, and which durable marks are valid.
- *   <li>The snapshot: it tells with which segment and entry the log begins.
- *   <li>The entries: {@link LogRecovery} removes an incomplete write at the end, or refuses the directory.
- *   <li>New files: now the highest number of a segment is known, and no number may be used twice.
+ *   <li>Term and vote: they show whether a truncation was interrupted and which watermarks are valid.
+ *   <li>The snapshot: it determines the log's first segment and entry.
+ *   <li>The entries: {@link LogRecovery} discards a torn write at the end, or rejects the directory.
+ *   <li>New files: the highest sequence number is now known, and none may be reused.
  *   <li>The message index: it is compared with the entries and compacted files that exist.
  *   <li>The writer, which continues after the last entry; then the snapshots, which use it.
  *   <li>Older snapshots are deleted last, when the newest one has proved to be usable.
@@ -57,7 +57,9 @@ final class LogParts {
         this(disk, incarnation, options, format, background, false);
     }
 
-    /** @param salvages whether to go on with what can be read, if something is damaged: only to look at it */
+    /**
+     * @param salvage whether to continue with the readable data after corruption; for inspection only
+     */
     LogParts(
             DiskDirectory disk,
             UUID incarnation,
@@ -143,7 +145,7 @@ final class LogParts {
         }
     }
 
-    /** Throws, unless what can be read is wanted all the same. */
+    /** Throws the exception, or records it in salvage mode. */
     void found(DamagedLogException broken) {
         if (!salvages) {
             throw broken;
@@ -151,7 +153,7 @@ final class LogParts {
         damage = damage == null ? broken.getMessage() : damage;
     }
 
-    /** What is damaged, if it was not refused; null if nothing is. */
+    /** Returns the first corruption found in salvage mode, or null. */
     @Nullable
     String damage() {
         return damage;
@@ -177,26 +179,29 @@ final class LogParts {
     }
 
     /**
-     * Every leader has all committed entries (Raft paper, 5.4.3), unless it was started from an older copy of its
-     * directory. Then only this member still has what was acknowledged since.
+     * Throws if the entry is committed. Every leader has all committed entries (Raft paper, 5.4.3), unless it was
+     * restored from an older copy of its directory. In that case only this member still has the writes acknowledged
+     * since.
      */
     void requireNotCommitted(long index) {
         long committed = mark.committed();
         if (index <= committed) {
             throw new IllegalStateException("entries " + index + " to " + committed + " in " + disk.path()
-                    + " are committed, but the leader has others: the others were restored from older copies of their"
-                    + " directories, which lack what was acknowledged since. Nothing was changed here. To get it back,"
-                    + " restore again with this directory, see \"Restore after a disaster\" in server-launcher/docs/disaster-recovery.md. To go"
-                    + " on without it, keep a copy of this directory, and start this server with an empty one");
+                    + " are committed, but conflict with the leader's: the other members were restored from"
+                    + " older copies of their directories, which lack writes that were acknowledged since. "
+                    + "This directory is unchanged. To recover those writes, restore again from this "
+                    + "directory, see \"Restore after a disaster\" in "
+                    + "server-launcher/docs/disaster-recovery.md. To continue without them, keep a copy of "
+                    + "this directory, and start this server with an empty one");
         }
     }
 
     /**
-     * Replaces everything by a received snapshot and its published compacted files. The old state is valid until the
-     * snapshot has its name; after a crash from then on, recovery does the remaining steps. The caller has the locks
+     * Replaces the log with a received snapshot and its published compacted files. The old state is valid until the
+     * snapshot is renamed; after a later crash, recovery completes the remaining steps. The caller holds the locks
      * {@code publishing} and {@code files}.
      *
-     * @param beforeOldIsGone runs when only the new state counts, and the old one can still be read
+     * @param beforeDiscardingOld runs when the new state is in effect and the old one is still readable
      */
     void install(TransferredSnapshot arrived, List<String> names, Runnable beforeOldIsGone) throws IOException {
         SnapshotFile received = arrived.file();
@@ -214,11 +219,11 @@ final class LogParts {
         try {
             replaceAll(arrived, fresh, names);
         } catch (DiskFullException e) {
-            throw new IOException("the snapshot is in force, but " + e.getMessage(), e); // the old log is gone
+            throw new IOException("the snapshot is installed, but " + e.getMessage(), e); // the old log is gone
         }
     }
 
-    /** Adds the new places of the bodies before it removes the old ones, so that readers always find them. */
+    /** Adds the bodies' new locations before removing the old ones, so that readers always find them. */
     private void replaceAll(TransferredSnapshot arrived, Segment fresh, List<String> names) throws IOException {
         List<CompactedFile> newFiles = new ArrayList<>();
         for (String name : names) {

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads entries from the tail cache, from a small cache of others that were read, or from disk. Thread-safe. */
+/** Reads entries from the tail cache, a small read cache or disk. Thread-safe. */
 final class LogReader {
     private static final int POINT_BUFFER = 16 << 10;
     private static final int STREAM_BUFFER = 256 << 10;
@@ -21,7 +21,7 @@ final class LogReader {
     private static final long READ_CACHE_BYTES = MemoryLimits.ofThisProcess().logReadCache();
 
     private final LogParts parts;
-    /** Number of neighbouring entries that share a lock, so that only one thread reads them from disk. */
+    /** The number of adjacent entries that share a lock stripe, so that only one thread reads them from disk. */
     private static final int NEIGHBOURS = 256;
 
     private final List<Object> neighbourhoods =
@@ -60,7 +60,10 @@ final class LogReader {
         return cached != null ? cached : readOnce(index);
     }
 
-    /** Several threads often ask for neighbouring entries at the same time. The first one reads them all. */
+    /**
+     * Reads under a striped lock. Threads often request adjacent entries concurrently, and the first one reads them
+     * all.
+     */
     private @Nullable Entry readOnce(long index) {
         synchronized (neighbourhoods.get((int) (index / NEIGHBOURS % neighbourhoods.size()))) {
             Entry cached = inMemory(index);
@@ -113,7 +116,9 @@ final class LogReader {
         }
     }
 
-    /** The entry, if it is stored, then as many as fit into {@code maxBytes}. Only for the thread that appends. */
+    /**
+     * Returns the first entry, if stored, and as many more as fit into {@code maxBytes}. Only for the appending thread.
+     */
     List<Entry> entries(long from, long to, int maxBytes) {
         List<Entry> result = new ArrayList<>();
         long bytes = 0;
@@ -150,7 +155,7 @@ final class LogReader {
                 if (cursor.next() != SegmentCursor.Found.RECORD
                         || cursor.entry().index() != i) {
                     if (!result.isEmpty() || parts.segments.holding(i) != segment) {
-                        return result; // perhaps it was truncated meanwhile; if not, its own read will fail
+                        return result; // it may have been truncated concurrently; if not, reading it directly will fail
                     }
                     throw damaged(segment, cursor, i);
                 }
@@ -187,7 +192,7 @@ final class LogReader {
         return cursor;
     }
 
-    /** A cursor at the entry, found from the nearest indexed record before it. */
+    /** Returns a cursor at the entry, found from the nearest indexed record before it. */
     static SegmentCursor find(Segment segment, long index, Checksum checksum, int bufferBytes) throws IOException {
         long first = segment.firstIndex();
         long point = segment.points.before((int) (index - first));
@@ -196,7 +201,7 @@ final class LogReader {
         for (long i = first + (point >>> 32); i < index; i++) {
             if (cursor.nextHeader() != SegmentCursor.Found.RECORD
                     || cursor.header().index() != i) {
-                break; // reading the entry itself will report the damage
+                break; // reading the entry itself will report the corruption
             }
         }
         return cursor;

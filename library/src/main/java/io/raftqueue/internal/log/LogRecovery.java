@@ -9,15 +9,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the segments at the start. The result has everything that was ever durable, or the directory is refused. Only
- * an incomplete write at the end, which was never acknowledged, is removed:
+ * Reads the segments at startup. Either every entry that was ever durable is recovered, or the directory is rejected.
+ * Only a torn write at the end, which was never acknowledged, is discarded:
  *
  * <ul>
- *   <li>a broken record before a later segment with data is damage, because a segment is forced before the next one
- *       begins;
- *   <li>a broken record is damage if a later, intact record says that it was on disk;
- *   <li>a log that ends before the {@link DurableMark} or before the snapshot's index is damaged;
- *   <li>any other broken record was not forced before a power cut, and is overwritten with zeros.
+ * <li>an invalid record before a later non-empty segment is corruption, because a segment is fsynced before the next
+ *     one is written;
+ * <li>an invalid record is corruption if a later, intact record shows that it was durable;
+ * <li>a log that ends before the {@link DurableMark} or before the snapshot's index is corrupt;
+ * <li>any other invalid record is a torn write and is overwritten with zeros.
  * </ul>
  */
 final class LogRecovery {
@@ -32,7 +32,7 @@ final class LogRecovery {
     private final Set<String> names = new TreeSet<>();
     private long highestSequence;
     private @Nullable String cutOff;
-    /** The segment that is read now, and not yet kept. */
+    /** The segment being read, not yet added to the recovered log. */
     private @Nullable Segment reading;
 
     /**
@@ -57,7 +57,7 @@ final class LogRecovery {
             parts.found(broken);
             Segment last = reading;
             if (last != null && !last.isEmpty() && last.lastIndex() == read.last()) {
-                read.keep(last); // its records before the damage
+                read.keep(last); // salvages the records before the corruption
             }
         }
         if (read.segments.all().length > 0) {
@@ -106,8 +106,8 @@ final class LogRecovery {
     }
 
     /**
-     * Writes and forces the newest entries again, because they count as durable from now on. They may be only in the page
-     * cache: if their fsync failed, the next one succeeds without them.
+     * Rewrites and fsyncs the newest entries, because they count as durable from now on. They may exist only in the
+     * page cache: after a failed fsync, the next one succeeds without writing them.
      */
     private void secureEnd(Segment last) throws IOException {
         long next = Math.max(last.firstIndex(), Math.max(marked, snapshotIndex) + 1);
@@ -166,7 +166,7 @@ final class LogRecovery {
         return new TailScan(segment.file(), parts.checksum).allZero(from, segment.capacity);
     }
 
-    /** Throws unless the broken end was never acknowledged. */
+    /** Throws unless the invalid tail was never acknowledged. */
     private void checkNeverAcknowledged(Segment segment, SegmentCursor end, boolean usedBehind) throws IOException {
         long broken = read.last() + 1;
         String what = "entry " + broken + " is broken ("
@@ -220,7 +220,7 @@ final class LogRecovery {
         return new DamagedLogException(parts.disk, segment.name, offset, what);
     }
 
-    /** Where the end of the log was removed and why, for people. Null if the log was intact. */
+    /** Returns a description of where and why the log's tail was discarded, or null if the log was intact. */
     @Nullable
     String cutOff() {
         return cutOff;

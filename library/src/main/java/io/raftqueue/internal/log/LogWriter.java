@@ -15,36 +15,35 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the log: appends by one positional write for each call, forces several appends together, truncates. One thread
- * appends while another one forces; every operation that changes files takes the lock that forcing holds.
+ * Writes the log: one positional write per append, one fsync for several appends (group commit), and truncation. One
+ * thread appends while another fsyncs; every operation that changes files takes the lock that fsync holds.
  *
- * <p>A segment gets its first byte when the one before is full and on disk, so only the last one can end in an
- * incomplete write: recovery relies on it. Appends do not wait for that. What they add to later segments stays in
- * memory, see {@link UnforcedEntries}, until the next force has come so far. That bridges a short stall of the disk: one
- * segment is made ahead, and an append that needs another one waits until the disk has made it. If a leader waits so
- * long, the others replace it.
+ * <p>A segment is first written when its predecessor is full and durable, so only the last segment can end in a torn
+ * write; recovery relies on this. Appends do not wait for that: entries for later segments are buffered in
+ * {@link UnforcedEntries} until the fsync catches up. This absorbs only a short disk stall, because one segment is
+ * preallocated and an append that needs another blocks until it is created. A leader that blocks for long is replaced.
  *
- * <p>File systems that copy on write, or share blocks with a copy of the file, need room also for writes inside a
- * segment. If there is none, the entries stay in memory in the same way. From then on appends are refused, until a force
- * has written them.
+ * <p>File systems that copy on write, or share blocks with a copy of the file, need free space even for writes inside a
+ * segment. If there is none, the entries are buffered in the same way, and appends are rejected until a sync has
+ * written them.
  */
 final class LogWriter {
     private static final int BUFFER = 1 << 20;
     private static final int FORCING_BUFFER = 256 << 10;
-    /** With this many bytes only in memory, appends wait for the disk. */
+    /** The number of buffered bytes at which appends block on the disk. */
     private static final long MOST_UNWRITTEN_BYTES =
             MemoryLimits.ofThisProcess().unwrittenLog();
 
     private final LogParts parts;
     private final RecordOutput appending;
-    /** For what waited. The appending thread may write at the same time. */
+    /** Writes buffered entries. The appending thread may write concurrently. */
     @GuardedBy("files")
     private final RecordOutput forcing;
 
     final ReentrantLock files = new ReentrantLock();
 
     private final UnforcedEntries unforced;
-    /** Why the last force could not write all; null if it could. */
+    /** The error that left the last sync incomplete, or null if it completed. */
     private volatile @Nullable DiskFullException noRoom;
 
     private volatile long written;
@@ -68,15 +67,15 @@ final class LogWriter {
         return durable;
     }
 
-    /** Whether older entries wait for room on the disk, so that no new ones are taken. */
+    /** Whether earlier entries are waiting for disk space, in which case appends are rejected. */
     boolean lacksRoom() {
         return noRoom != null;
     }
 
     private NoSpaceException refusal(long index, DiskFullException full) {
         return new NoSpaceException(
-                "no room in " + parts.disk.path() + " (" + full.getMessage() + "): entry " + index
-                        + " was not written. The log goes on when there is room on the device",
+                "not enough disk space in " + parts.disk.path() + " (" + full.getMessage() + "): entry " + index
+                        + " was not written. The log resumes when space is available",
                 full);
     }
 
@@ -91,7 +90,7 @@ final class LogWriter {
             bytes += RecordFormat.sizeOf(entry);
         }
         if (active.isEmpty() && bytes > active.room()) {
-            sync(); // this segment may be left out: what is before it has to be on disk
+            sync(); // this segment may be skipped, so everything before it must be durable
         }
         Map<Segment, List<Entry>> places = bytes <= active.room() ? Map.of(active, entries) : places(entries);
         try {
@@ -121,7 +120,7 @@ final class LogWriter {
         written = entries.get(entries.size() - 1).index();
     }
 
-    /** Returns false if there was no room: then the file may have a part of them. */
+    /** Writes a run. Returns false if the disk is full, in which case the write may be partial. */
     private boolean write(UnforcedEntries.Run run) throws IOException {
         try {
             appending.write(run.segment().file(), run.at(), run.entries(), durable);
@@ -157,7 +156,7 @@ final class LogWriter {
             giveBack(takenBefore);
             throw refusal(entry.index(), e);
         } catch (IOException e) {
-            throw parts.gate.fail("making the segment for entry " + entry.index(), e);
+            throw parts.gate.fail("creating the segment for entry " + entry.index(), e);
         }
     }
 
@@ -167,7 +166,7 @@ final class LogWriter {
                 parts.preallocation.giveBack(taken.removeLast());
             }
         } catch (IOException e) {
-            throw parts.gate.fail("giving back unused segments", e);
+            throw parts.gate.fail("releasing unused segments", e);
         }
     }
 
@@ -188,11 +187,17 @@ final class LogWriter {
         }
     }
 
-    /** @throws NoSpaceException if entries still wait for room; they stay in memory */
+    /**
+     * Makes all appended entries durable.
+     *
+     * @throws NoSpaceException if entries are still waiting for disk space; they stay buffered
+     */
     void sync() {
         if (!trySync()) {
             throw new NoSpaceException(
-                    "no room in " + parts.disk.path() + " for entries " + (durable + 1) + " to " + written, noRoom);
+                    "not enough disk space in " + parts.disk.path() + " for entries " + (durable + 1) + " to "
+                            + written,
+                    noRoom);
         }
     }
 
@@ -214,7 +219,7 @@ final class LogWriter {
         }
     }
 
-    /** Forces each segment, then writes what waits for the next one. */
+    /** Fsyncs each segment, then writes the buffered entries of the next one. */
     @GuardedBy("files")
     private void forceAll() throws IOException {
         try {
@@ -232,7 +237,7 @@ final class LogWriter {
     private boolean giveUpReserve(DiskFullException full) throws IOException {
         try {
             return parts.reserve.giveUp(full);
-        } catch (DiskFullException again) { // of the directory, which changed: the reserve is deleted, or will be
+        } catch (DiskFullException again) { // the directory fsync failed: the reserve is deleted, or will be
             return false;
         }
     }
@@ -240,7 +245,7 @@ final class LogWriter {
     @GuardedBy("files")
     private void forceEach() throws IOException {
         Segment segment = unforced.inFile();
-        // A segment with a successor is full, so it needs no later force.
+        // A segment with a successor is full, so it needs no further fsync.
         for (Segment next = parts.segments.after(segment); next != null; next = parts.segments.after(segment)) {
             force(segment);
             writeWaiting(next);
@@ -255,7 +260,7 @@ final class LogWriter {
         if (durable >= target) {
             return;
         }
-        writeWaiting(segment); // because there was no room before
+        writeWaiting(segment); // entries buffered while the disk was full
         if (parts.options.fsync()) {
             try {
                 segment.file().force();
@@ -264,7 +269,7 @@ final class LogWriter {
                 throw full;
             }
         }
-        // If another thread failed meanwhile, the data of this force may be lost too.
+        // If another thread failed concurrently, the data of this fsync may be lost too.
         parts.gate.check();
         parts.mark.write(parts.state.generation(), target);
         durable = target;
@@ -279,7 +284,7 @@ final class LogWriter {
         }
     }
 
-    /** Stores how far the log is committed, though nothing new is forced. */
+    /** Stores the commit index even if there is nothing new to fsync. */
     void storeCommitted() throws IOException {
         files.lock();
         try {
@@ -291,7 +296,10 @@ final class LogWriter {
         }
     }
 
-    /** The full segments up to this committed entry. Waits for a truncation, which can make one of them the last. */
+    /**
+     * Returns the full segments up to this committed entry. Waits for a truncation, which can make one of them the
+     * last.
+     */
     List<Segment> fullUntil(long committed) {
         files.lock();
         try {
@@ -309,7 +317,7 @@ final class LogWriter {
     void truncateFrom(long index) {
         files.lock();
         try {
-            forceAll(); // so that all that stays is on disk, and nothing waits
+            forceAll(); // so that all remaining entries are durable and none is buffered
             long offset = offsetOf(index);
             parts.reserve.useFor(() -> parts.state.beginCut(index));
             cut(index, offset);
@@ -319,7 +327,7 @@ final class LogWriter {
             parts.mark.write(parts.state.generation(), durable);
             unforced.clear(parts.segments.active());
         } catch (IOException e) {
-            throw parts.gate.fail("cutting the log at entry " + index, e);
+            throw parts.gate.fail("truncating the log at entry " + index, e);
         } finally {
             files.unlock();
         }
@@ -334,8 +342,8 @@ final class LogWriter {
     }
 
     /**
-     * Deletes the newest segments first. Overwrites the end of the last remaining one with zeros, and forces it. Even that
-     * may need room: the reserve has it.
+     * Deletes segments newest first, then zeroes and fsyncs the tail of the last remaining one. Even that may need disk
+     * space, which the reserve provides.
      */
     private void cut(long index, long offset) throws IOException {
         Segment[] all = parts.segments.all();
@@ -357,13 +365,13 @@ final class LogWriter {
         written = index;
         durable = index;
         unforced.clear(parts.segments.active());
-        noRoom = null; // what waited for it is gone
+        noRoom = null; // the entries that were waiting for space are gone
     }
 
-    /** What finds no room now is lost: it was never acknowledged. */
+    /** Flushes the log. Entries that do not fit on the disk are dropped; they were never acknowledged. */
     void close() throws IOException {
         boolean stored = trySync();
-        if (!stored) { // what an fsync could not bring to the disk is written again
+        if (!stored) { // rewrites the entries whose fsync failed
             stored = trySync();
         }
         if (stored) {

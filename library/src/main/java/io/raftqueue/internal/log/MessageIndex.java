@@ -16,18 +16,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places of message bodies, by queue uid and id: an entry and slot, or a record of a {@link CompactedFile}. It also
- * knows which bodies are still needed. The raft thread calls the three public methods, in the order in which it applies
- * entries. Any thread may look up messages.
+ * The locations of message bodies, by queue uid and id: an entry and slot, or a record of a {@link CompactedFile}. It
+ * also tracks which bodies are still needed. The Raft thread calls the three public methods, in the order in which it
+ * applies entries. Any thread may look up messages.
  */
 public final class MessageIndex {
-    /** Most messages to forget while a queue is locked, because the raft thread may wait for the lock. */
+    /**
+     * The maximum number of messages released per lock acquisition, because the Raft thread may be waiting for the
+     * queue's lock.
+     */
     private static final int FORGOTTEN_AT_ONCE = 1 << 16;
 
     private final SegmentList segments;
     private final CompactedFiles compacted;
     private final Map<Long, QueueBodies> queues = new ConcurrentHashMap<>();
-    /** Only for the raft thread. */
+    /** Confined to the Raft thread. */
     private @Nullable Segment lastStoredIn;
 
     MessageIndex(SegmentList segments, CompactedFiles compacted) {
@@ -35,7 +38,10 @@ public final class MessageIndex {
         this.compacted = compacted;
     }
 
-    /** An entry has these messages, with consecutive ids, in consecutive slots from {@code firstSlot} on. */
+    /**
+     * Records that an entry holds these messages, with consecutive ids, in consecutive slots starting at
+     * {@code firstSlot}.
+     */
     public void stored(long queueUid, long firstId, int count, long raftIndex, int firstSlot) {
         queues.computeIfAbsent(queueUid, uid -> new QueueBodies(uid, 0, 0, 0))
                 .stored(firstId, count, raftIndex, firstSlot);
@@ -50,7 +56,7 @@ public final class MessageIndex {
     }
 
     /**
-     * The messages left the queue. They stay readable until a later snapshot is published and
+     * Records that the messages left the queue. They stay readable until a later snapshot is published and
      * {@link SegmentedLog#reclaim()} was called twice after that, or once if the disk is nearly full.
      */
     public void removed(long queueUid, long firstId, long count) {
@@ -60,7 +66,7 @@ public final class MessageIndex {
         }
     }
 
-    /** The queue was deleted with its messages. They stay readable as after {@link #removed}. */
+    /** Records that the queue was deleted with its messages. They stay readable as after {@link #removed}. */
     public void dropQueue(long queueUid) {
         QueueBodies queue = queues.get(queueUid);
         if (queue != null) {
@@ -68,7 +74,7 @@ public final class MessageIndex {
         }
     }
 
-    /** The queues, in the order of their uids. */
+    /** Returns the queues, in the order of their uids. */
     List<QueueBodies> queues() {
         List<QueueBodies> sorted = new ArrayList<>(queues.values());
         sorted.sort(Comparator.comparingLong(queue -> queue.uid));
@@ -81,7 +87,7 @@ public final class MessageIndex {
     }
 
     /**
-     * Replaces the index by the queues of a snapshot.
+     * Resets the index to the queues of a snapshot.
      *
      * @param taken removed messages that are readable too, in the order of their ids
      */
@@ -139,7 +145,7 @@ public final class MessageIndex {
         out.putVarint(count).putBytes(runs.toByteArray());
     }
 
-    /** The current queues, also empty ones, with their waiting messages. */
+    /** Returns the current queues, including empty ones, with their waiting messages. */
     List<LiveQueue> live() {
         List<LiveQueue> live = new ArrayList<>();
         for (QueueBodies queue : queues()) {
@@ -161,7 +167,7 @@ public final class MessageIndex {
         return dropped;
     }
 
-    /** The draft is on disk, so messages that were removed before it was made are not needed any more. */
+    /** Called when the draft is durable. Messages removed before it was created are no longer needed. */
     void published(SnapshotDraft draft) {
         for (LiveQueue live : draft.live()) {
             QueueBodies queue = queues.get(live.uid());
@@ -178,10 +184,11 @@ public final class MessageIndex {
     }
 
     /**
-     * Forgets messages that were removed before the snapshot of the last call, unless they are in {@code read}.
-     * Subtracts them from the counts of their files. Takes time only for the forgotten messages.
+     * Releases the messages that were removed before the snapshot seen by the previous call, except those in
+     * {@code read}, and subtracts them from their files' live counts. The cost is proportional to the number of
+     * released messages.
      *
-     * @param atOnce whether to forget also messages that were removed before the newest snapshot
+     * @param immediately whether to also release messages that were removed before the newest snapshot
      */
     void forget(List<MessageRange> read, boolean atOnce) {
         Map<Long, List<MessageRange>> byQueue = read.stream().collect(Collectors.groupingBy(MessageRange::queueUid));
@@ -201,7 +208,7 @@ public final class MessageIndex {
         }
     }
 
-    /** Calls {@code counter} for each segment with these messages, with their number. */
+    /** Calls {@code counter} with each segment that holds some of these messages, and their count. */
     private void countWithin(QueueBodies queue, long from, long to, ObjLongConsumer<Segment> counter) {
         @Nullable Segment[] segment = new Segment[1];
         long[] count = new long[1];
@@ -250,13 +257,13 @@ public final class MessageIndex {
         return count;
     }
 
-    /** Whether some of these messages are kept only because they are being read. */
+    /** Whether any of these messages is retained only because it is being read. */
     boolean isKept(MessageRange read) {
         QueueBodies queue = queues.get(read.queueUid());
         return queue != null && queue.isKept(read);
     }
 
-    /** The number of waiting messages of a restored queue whose bodies are missing. */
+    /** Returns the number of waiting messages of a restored queue whose bodies are missing. */
     long missing(LiveQueue live) {
         QueueBodies queue = queues.get(live.uid());
         RunList inEntries = queue == null ? new RunList() : queue.copy(live.head(), live.next());
@@ -295,7 +302,7 @@ public final class MessageIndex {
         return readable(wanted).equals(List.of(wanted));
     }
 
-    /** Those of the messages that are readable and before the heads of the queues, in the order of a transfer. */
+    /** Returns the wanted messages that are readable and precede their queue's head, in transfer order. */
     List<MessageRange> readableBefore(List<LiveQueue> live, List<MessageRange> wanted) {
         Map<Long, List<MessageRange>> byQueue = wanted.stream().collect(Collectors.groupingBy(MessageRange::queueUid));
         List<MessageRange> found = new ArrayList<>();
@@ -311,7 +318,7 @@ public final class MessageIndex {
     }
 
     /**
-     * Whether a new snapshot would allow to delete files: since the newest one, the head of a queue moved to another
+     * Whether a new snapshot would let files be deleted: since the newest one, the head of a queue moved to another
      * segment, or many messages in compacted files were removed.
      */
     boolean muchRemovedSinceSnapshot() {

@@ -31,7 +31,7 @@ public record MessageRange(long queueUid, long firstId, long count) {
         }
     }
 
-    /** The same messages of one queue, each once, in as few ranges as possible. */
+    /** Merges ranges of one queue into the fewest disjoint ranges. */
     static List<MessageRange> joined(List<MessageRange> ofOneQueue) {
         List<MessageRange> sorted = new ArrayList<>(ofOneQueue);
         sorted.sort(Comparator.comparingLong(MessageRange::firstId));

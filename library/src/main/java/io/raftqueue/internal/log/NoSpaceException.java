@@ -2,7 +2,7 @@ package io.raftqueue.internal.log;
 
 import org.jspecify.annotations.Nullable;
 
-/** The disk has no room for the next file. Nothing was written: try again when there is room. */
+/** Thrown if the disk has no space for the next file. Nothing was written; retry when space is available. */
 public final class NoSpaceException extends LogException {
     private static final long serialVersionUID = 1L;
 

@@ -7,23 +7,30 @@ import org.jspecify.annotations.Nullable;
  * The names and ids in a data directory.
  *
  * @param name name of its node
- * @param incarnation random id of the directory, made with it. Votes and acknowledgements belong to it, not to the name
+ * @param incarnation random id of the directory, created with it. Votes and acknowledgements belong to it, not to the
+ *     name
  * @param epoch number of this start: larger than those before, and different in each copy of the directory
- * @param clusterId the cluster it has entered, or null
- * @param begins whether its next start makes it the only member of that cluster, see {@link DataDirectory#beginGeneration}
+ * @param clusterId the cluster it has joined, or null
+ * @param bootstrapPending whether its next start makes it the only member of that cluster, see
+ *     {@link DataDirectory#beginGeneration}
  */
 public record NodeIdentity(
         String name, UUID incarnation, long epoch, @Nullable UUID clusterId, boolean begins) {
     private static final int GENERATION = 8;
     private static final long VERSION = 0xF000;
 
-    /** The id of a cluster that goes on with the directory of another one. It has a version of its own, so that all see it. */
+    /**
+     * Returns the id for a cluster recovered from another cluster's directory. A distinct UUID version makes it
+     * recognizable.
+     */
     static UUID idOfGeneration(UUID random) {
         long most = (random.getMostSignificantBits() & ~VERSION) | (GENERATION << 12);
         return new UUID(most, random.getLeastSignificantBits());
     }
 
-    /** Whether that cluster went on with the directory of another one, see {@link DataDirectory#beginGeneration}. */
+    /**
+     * Whether that cluster was recovered from another cluster's directory, see {@link DataDirectory#beginGeneration}.
+     */
     public static boolean isOfGeneration(UUID clusterId) {
         return clusterId.version() == GENERATION;
     }

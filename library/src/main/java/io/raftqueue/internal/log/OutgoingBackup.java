@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest snapshot with its messages, as one stream of {@link BackupFormat}. Only one piece is in memory. Close it at the
- * end: until then, the log keeps these messages.
+ * Streams the newest snapshot and its messages in {@link BackupFormat}, holding one chunk in memory. The log retains
+ * the messages until this is closed.
  */
 public final class OutgoingBackup implements AutoCloseable {
     private static final int PIECE = 512 << 10;
@@ -20,13 +20,13 @@ public final class OutgoingBackup implements AutoCloseable {
         this.head = BackupFormat.head(origin);
     }
 
-    /** Begins a backup of what the newest snapshot has; null if there is none. */
+    /** Starts a backup of the newest snapshot, or returns null if there is none. */
     public static @Nullable OutgoingBackup begin(SegmentedLog log, BackupOrigin origin) {
         OutgoingSnapshot newest = log.openSnapshotSource(ofAnybody -> List.of());
         return newest == null ? null : new OutgoingBackup(newest, origin);
     }
 
-    /** The next piece; empty after the last, see {@link #isWhole}. */
+    /** Returns the next chunk, or an empty array at the end; see {@link #isIntact}. */
     public byte[] next() {
         byte[] first = head;
         if (first != null) {
@@ -40,8 +40,8 @@ public final class OutgoingBackup implements AutoCloseable {
     }
 
     /**
-     * Whether what was read so far can become a whole backup. Otherwise the log could not keep the messages any longer: its disk
-     * is nearly full, or it was replaced by a newer snapshot of the leader.
+     * Whether the data read so far can still become a complete backup. False if the log could not retain the messages,
+     * because its disk is nearly full or it was replaced by a newer snapshot from the leader.
      */
     public boolean isWhole() {
         return !cutOff;

@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The newest snapshot with the bodies of its messages, and with some messages that were taken before it, as one stream
- * of {@link TransferFormat}. It is read in pieces, from any offset; only one frame is in memory.
+ * of {@link TransferFormat}. It is read in chunks, from any offset; only one frame is in memory.
  *
  * <p>While it is open, its messages are not reclaimed: those that wait in the snapshot, and the taken ones that were
  * readable when the transfer began. Close it at the end of the transfer.
  */
 public final class OutgoingSnapshot implements AutoCloseable {
-    /** First size of the buffer, enough for most transfers of a short backlog. */
+    /** The initial buffer size, enough for most transfers of a short backlog. */
     private static final int FIRST_BYTES = 16 << 10;
 
-    /** The content of a frame: its first message, and how many came before it. */
+    /** The position of a frame: its first message and the number of preceding messages. */
     private record Mark(int range, long nextId, long messages) {}
 
     private final LogParts parts;
@@ -62,7 +62,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         this.reads = new TransferredSnapshot(file, List.of()).messages();
     }
 
-    /** The messages that must stay readable while this is open. */
+    /** Returns the messages that must stay readable while this transfer is open. */
     List<MessageRange> reads() {
         return reads;
     }
@@ -75,12 +75,14 @@ public final class OutgoingSnapshot implements AutoCloseable {
         return file.snapshot().term();
     }
 
-    /** Whether it has ended, perhaps because the disk is nearly full: then what was read last may lack its end. */
+    /**
+     * Whether the transfer is closed, possibly because the disk is nearly full. The last read may then be incomplete.
+     */
     boolean isClosed() {
         return closed;
     }
 
-    /** Up to {@code maxBytes} from the offset on; empty at the end of the stream. */
+    /** Reads up to {@code maxBytes} starting at the offset. Returns an empty array at the end of the stream. */
     public synchronized byte[] read(long offset, int maxBytes) {
         if (closed) {
             return new byte[0];
@@ -117,7 +119,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         marks.put((long) frame.length, new Mark(0, firstIdOf(0), 0));
     }
 
-    /** Registers the messages under the lock of reclaiming, so that they stay readable until this is closed. */
+    /** Pins the messages under the reclaimer's lock, so that they stay readable until this transfer is closed. */
     private TransferredSnapshot pinned(List<MessageRange> taken) {
         parts.snapshots.publishing.lock();
         try {
@@ -147,7 +149,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
     private void rewind(long offset) {
         var mark = marks.floorEntry(offset);
         if (mark == null) {
-            frame = firstFrame(Objects.requireNonNull(transferred, "it has begun"));
+            frame = firstFrame(Objects.requireNonNull(transferred, "the transfer has started"));
             frameStart = 0;
             last = false;
         } else {
@@ -156,7 +158,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         }
     }
 
-    /** Makes the frame that begins at the mark, and the mark of the next one. */
+    /** Builds the frame at the position and records the position of the next one. */
     @GuardedBy("this")
     private void make(Mark mark) {
         if (mark.range() == ranges.size()) {

@@ -11,15 +11,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Makes segment files before they are needed, filled with zeros and forced. So an append changes no metadata, its fsync
- * is fast, and a full disk is noticed before an entry is written.
+ * Preallocates zero-filled, fsynced segment files. An append then changes no file metadata, its fsync is fast, and a
+ * full disk is detected before an entry is written.
  */
 final class Preallocation {
     /** Size of the first segment of a new log. It is small, so that the first start is fast. */
     private static final int FIRST_SEGMENT = 4 << 20;
-    /** Zeros are forced in pieces, so that no other fsync waits for all of them. */
+    /** Zeros are fsynced in chunks of this size, so that no other fsync waits for all of them. */
     private static final int PIECE = 1 << 20;
-    /** Smallest size of a segment, and the least space to leave for snapshots, which are needed to free space. */
+    /** The minimum segment size, and the minimum free space left for snapshots, which are needed to reclaim space. */
     private static final long SMALLEST = 64 << 10;
 
     private final LogParts parts;
@@ -63,7 +63,7 @@ final class Preallocation {
         readyBytes = ready.stream().mapToLong(segment -> segment.capacity).sum();
     }
 
-    /** What the segments take that were made ahead. Callable from any thread. */
+    /** Returns the size of the preallocated segments. Thread-safe. */
     long bytes() {
         return readyBytes;
     }
@@ -72,7 +72,7 @@ final class Preallocation {
         nextSequence = Math.max(nextSequence, sequence + 1);
     }
 
-    /** The first segment of a log. It is small; the next ones grow to the full size. */
+    /** Returns the first segment of a log. It is small; later ones grow to the full size. */
     synchronized Segment first() throws IOException {
         Segment segment = ready.poll();
         noteReady();
@@ -83,7 +83,7 @@ final class Preallocation {
         return makeWithReserve(0);
     }
 
-    /** Makes the next segment. On a nearly full disk it is smaller. */
+    /** Creates the next segment, which is smaller on a nearly full disk. */
     @GuardedBy("this")
     private Segment makeNext(long needed) throws IOException {
         long capacity = needed > nextBytes ? Math.max(segmentBytes, needed) : nextBytes;
@@ -134,7 +134,7 @@ final class Preallocation {
         }
     }
 
-    /** Whether there is, or can be made, a next segment with room for this many bytes. */
+    /** Whether a next segment with capacity for this many bytes exists or can be created. */
     boolean roomFor(long bytes) {
         if (bytes <= readyRoom) {
             return true;
@@ -145,24 +145,24 @@ final class Preallocation {
             long segments = small ? 2 * Math.max(SMALLEST, bytes) : bytes + 2L * segmentBytes;
             return parts.disk.usableBytes() >= segments + margin(segmentBytes) || (small && parts.reserve.isThere());
         } catch (IOException e) {
-            throw parts.gate.fail("looking at the free space", e);
+            throw parts.gate.fail("checking the free space", e);
         }
     }
 
-    /** Whether the disk had no room for a full-sized segment. */
+    /** Whether the disk had no space for a full-sized segment. */
     boolean lacksRoom() {
         return lacksRoom;
     }
 
     /**
      * Whether an entry of this size may use the reserve. Small entries may, because takes, purges and deletions free
-     * space. A large entry is a send, and can be refused.
+     * space. A large entry is a send, and can be rejected.
      */
     private boolean mayUseReserve(long bytes) {
         return bytes <= Math.max(2 * SMALLEST, segmentBytes / 8);
     }
 
-    /** Takes back an unused segment. Call it for the newest first. */
+    /** Returns an unused segment to the pool. Release the newest first. */
     synchronized void giveBack(Segment unused) throws IOException {
         if (unused.capacity <= segmentBytes) {
             ready.addFirst(unused);
@@ -172,7 +172,7 @@ final class Preallocation {
         }
     }
 
-    /** Starts to make a segment on the background thread if none is ready. Does not wait. */
+    /** Starts creating a segment on the background thread if none is ready. Does not block. */
     void prepareAhead() {
         if (readyRoom == 0 && asked.compareAndSet(false, true)) {
             background.execute(this::prepare);
@@ -186,10 +186,10 @@ final class Preallocation {
                 noteReady();
             }
         } catch (DiskFullException noRoomYet) {
-            // The append that needs the segment tries again, and is refused if there is still no room.
+            // The append that needs the segment retries, and is rejected if the disk is still full.
             readyRoom = 0;
         } catch (IOException e) {
-            parts.gate.fail("making the next segment", e);
+            parts.gate.fail("preallocating the next segment", e);
         } finally {
             asked.set(false);
         }
@@ -222,7 +222,7 @@ final class Preallocation {
         }
     }
 
-    /** The free space that is left for snapshots, which are much smaller than a segment. */
+    /** Returns the free space to leave for snapshots, which are much smaller than a segment. */
     static long margin(long segmentBytes) {
         return Math.max(SMALLEST, segmentBytes / 8);
     }

@@ -8,14 +8,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places of the bodies of one queue, and which of them are still needed:
+ * The locations of the bodies of one queue, and which of them are still needed:
  *
  * <pre>
- * ids   … forgotten … | floor  readable, removed … | head  waiting … | next
+ * ids   … released …  | floor  readable, removed … | head  waiting … | next
  * </pre>
  *
- * After an installed snapshot, only those removed messages are readable that came with it. Forgotten messages are kept
- * while they are being read.
+ * After an installed snapshot, only those removed messages are readable that came with it. Released messages stay
+ * pinned while they are being read.
  */
 final class QueueBodies {
     final long uid;
@@ -25,7 +25,7 @@ final class QueueBodies {
 
     @GuardedBy("this")
     private final RunGroup lastFound = new RunGroup();
-    /** The first id that this log ever had of the queue. */
+    /** The first id of the queue that this log ever held. */
     @GuardedBy("this")
     private long begin;
 
@@ -72,7 +72,7 @@ final class QueueBodies {
         next = firstId + count;
     }
 
-    /** These messages left the queue. They were the first ones, because bodies are released in the order of ids. */
+    /** Records that these messages left the queue. They were the oldest, because bodies are released in id order. */
     synchronized void removed(long firstId, long count) {
         head = Math.max(head, firstId + count);
     }
@@ -82,7 +82,7 @@ final class QueueBodies {
         dropped = true;
     }
 
-    /** The queue's record in a snapshot; null if it was deleted. */
+    /** Returns the queue's record for a snapshot, or null if it was deleted. */
     synchronized @Nullable LiveQueue live() {
         return dropped ? null : new LiveQueue(uid, head, next);
     }
@@ -120,17 +120,17 @@ final class QueueBodies {
         return Math.max(0, next - Math.max(floor, begin));
     }
 
-    /** A snapshot without this deleted queue was published, so no restart needs its messages. */
+    /** Called when a snapshot without this deleted queue is published. No restart needs its messages any more. */
     synchronized void publishedWithout() {
         headInSnapshot = Long.MAX_VALUE;
     }
 
     /**
-     * Forgets messages that were removed before the snapshot of the last call, unless they are in {@code read}, and
-     * returns them. Then call {@link #dropForgotten}; until that, {@link #forEachRun} still finds them.
+     * Releases and returns the messages that were removed before the snapshot seen by the previous call, except those
+     * in {@code read}. {@link #forEachRun} finds them until {@link #dropReleased} is called.
      *
      * @param read messages of this queue that are being read, ascending
-     * @param atOnce whether to forget also messages that were removed before the newest snapshot
+     * @param immediately whether to also release messages that were removed before the newest snapshot
      */
     synchronized List<MessageRange> forget(List<MessageRange> read, boolean atOnce) {
         long newFloor = Math.max(floor, Math.min(atOnce ? headInSnapshot : floorToBe, head));
@@ -147,18 +147,18 @@ final class QueueBodies {
         return forgotten;
     }
 
-    /** The runs with ids in {@code from <= id < to}, forgotten or not. */
+    /** Visits the runs with ids in {@code from <= id < to}, including released ones. */
     synchronized void forEachRun(long from, long to, RunList.Visitor visitor) {
         runs.forEach(from, to, visitor);
     }
 
-    /** Drops the places of forgotten messages. Returns whether nothing is left of the queue. */
+    /** Drops the locations of released messages. Returns whether nothing is left of the queue. */
     synchronized boolean dropForgotten() {
         runs.dropBefore(kept.isEmpty() ? floor : kept.get(0).firstId());
         return dropped && floorToBe == Long.MAX_VALUE && floor >= next && kept.isEmpty();
     }
 
-    /** Whether some of these messages are kept only because they are being read. */
+    /** Whether any of these messages is retained only because it is being read. */
     synchronized boolean isKept(MessageRange read) {
         return kept.stream().anyMatch(range -> read.firstId() < range.end() && read.end() > range.firstId());
     }
@@ -176,7 +176,7 @@ final class QueueBodies {
         return isReadable(id) ? runs.find(id, lastFound) : null;
     }
 
-    /** The first id of the readable messages in these entries, and the id after their last. */
+    /** Returns the first id of the readable messages in these entries, and the id after their last. */
     synchronized long[] idsWithin(long fromEntry, long toEntry) {
         if (runs.isEmpty() || floor >= next) {
             return new long[] {0, 0};
@@ -189,7 +189,7 @@ final class QueueBodies {
         return runs.isEmpty() ? new RunList() : copy(runs.firstIdFrom(fromEntry), runs.firstIdFrom(toEntry + 1));
     }
 
-    /** The runs of readable messages with ids in {@code from <= id < to}. */
+    /** Returns the runs of readable messages with ids in {@code from <= id < to}. */
     synchronized RunList copy(long fromId, long toId) {
         RunList copy = new RunList();
         for (MessageRange range : kept) {

@@ -10,34 +10,33 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Frees disk space. It deletes a file that Raft does not need and that has no message which may still be read: none
- * that waits in the newest snapshot, none that was removed less than two calls ago, unless room is scarce, and none
- * that somebody is known to read. It copies the last messages of a nearly dead file into a compacted file first, and
- * joins small compacted files.
+ * Reclaims disk space. A file is deleted when Raft does not need it and it has no live message. A message is live if it
+ * is waiting in the newest snapshot, was removed fewer than two runs ago (unless space is low), or is being read. Files
+ * with few live messages are compacted first, and small compacted files are merged.
  *
- * <p>{@link Segment#living()} counts the messages in a file that are still needed. Their bytes are known only after
- * reading them. So each file is read once, and again when half of its messages have died or it has become twice as old.
+ * <p>{@link Segment#liveMessages()} counts a file's live messages, but their size is known only after reading them.
+ * Each file is therefore read once, and again when its live count has halved or its age has doubled.
  */
 final class Reclaimer {
-    /** Messages are copied out of a file if they fill at most a quarter of it. */
+    /** A file is compacted if its live messages fill at most a quarter of it. */
     private static final int DEAD_SHARE = 4;
-    /** This many compacted files of about the same size are joined, so that their number stays small. */
+    /** The number of similarly sized compacted files that are merged, to keep the file count low. */
     private static final int JOINED = 8;
 
-    /** The disk is nearly full when fewer segments fit on it: a fast sender can fill them between two calls. */
+    /** Space is low when fewer segments than this fit on the disk: a fast producer can fill them between two runs. */
     private static final int SCARCE = 16;
 
     private static final long SMALLEST = 64 << 10;
     private static final long LARGEST_JOINED = 4 << 20;
 
-    /** The last examination of a file that had too many needed messages to copy. */
+    /** The last examination of a file that had too many live messages to compact. */
     private record Examined(long living, long firstRun, long againAt) {}
 
     private final LogParts parts;
     private final Set<OutgoingSnapshot> transfers = ConcurrentHashMap.newKeySet();
     private final Map<Segment, Examined> examined = new HashMap<>();
     private long run;
-    /** The next call deletes these segments. By then no reader uses entries before the beginning of the log. */
+    /** The segments that the next run deletes. By then no reader uses entries before the start of the log. */
     private List<Segment> toDelete = List.of();
 
     /** A member may lack the entries from this index on. */
@@ -47,7 +46,7 @@ final class Reclaimer {
         this.parts = parts;
     }
 
-    /** Keeps the messages of a transfer until it ends. */
+    /** Retains the messages of a transfer until it is unregistered. */
     void begins(OutgoingSnapshot transfer) {
         transfers.add(transfer);
     }
@@ -56,7 +55,7 @@ final class Reclaimer {
         transfers.remove(transfer);
     }
 
-    /** Their messages go now, because another member's snapshot replaces the log. */
+    /** Aborts all transfers, because another member's snapshot is replacing the log and their messages. */
     void endTransfers() {
         transfers.forEach(OutgoingSnapshot::close);
     }
@@ -104,7 +103,7 @@ final class Reclaimer {
         }
     }
 
-    /** On a nearly full disk, ends transfers that keep messages which were taken since. They begin again. */
+    /** On a nearly full disk, aborts transfers that pin messages which have since been taken. They will restart. */
     private void endTransfersThatKeepMessages() throws IOException {
         if (!transfers.isEmpty() && room() <= 0) {
             for (OutgoingSnapshot transfer : transfers) {
@@ -120,7 +119,7 @@ final class Reclaimer {
         return keptFrom >= parts.snapshots.newest().snapshot().index();
     }
 
-    /** Whether {@code room} bytes above the watermark are few. */
+    /** Whether {@code freeSpace} bytes above the watermark count as low. */
     boolean isScarce(long room) {
         int segment = parts.options.segmentBytes();
         return room < SCARCE * Math.max(segment, Preallocation.margin(segment));
@@ -130,7 +129,9 @@ final class Reclaimer {
         return parts.disk.usableBytes() - parts.options.watermarkOf(parts.disk.totalBytes());
     }
 
-    /** The full segments whose entries are not needed, neither for a restart of this node nor by another member. */
+    /**
+     * Returns the full segments whose entries are not needed, neither for a restart of this node nor by another member.
+     */
     private List<Segment> candidates() throws IOException {
         SnapshotFile snapshot = parts.snapshots.newest();
         // The last entry of the snapshot stays, because the log may be truncated right after it, and must have a last
@@ -141,7 +142,7 @@ final class Reclaimer {
         for (Segment segment : candidates) {
             lacked += segment.lastIndex() < keptFrom ? 0 : segment.capacity;
         }
-        for (long room = roomForOthers(lacked); !candidates.isEmpty(); ) { // the newest are kept
+        for (long room = roomForOthers(lacked); !candidates.isEmpty(); ) { // the newest are retained
             Segment newest = candidates.get(candidates.size() - 1);
             room -= newest.capacity;
             if (newest.lastIndex() < keptFrom || room < 0) {
@@ -152,7 +153,7 @@ final class Reclaimer {
         return candidates;
     }
 
-    /** Bytes of the log that may be kept for other members, if {@code lacked} bytes are there. */
+    /** Returns how many bytes of log may be retained for lagging members, given that they lack {@code laggingBytes}. */
     private long roomForOthers(long lacked) throws IOException {
         long room = room();
         return room <= 0 ? 0 : Math.min(parts.options.retainedBytes(), (room + lacked) / 2);
@@ -173,7 +174,7 @@ final class Reclaimer {
         return dead;
     }
 
-    /** Deletes each segment before its summary, so that a missing summary always means damage. */
+    /** Deletes each segment before its summary, so that a missing summary always means corruption. */
     private void delete(List<Segment> segments) throws IOException {
         if (segments.isEmpty()) {
             return;
@@ -234,7 +235,7 @@ final class Reclaimer {
         examined.put(segment, new Examined(segment.living(), first, 2 * run - first + 1));
     }
 
-    /** Compacted files of about the same size, if there are enough to join. */
+    /** Returns compacted files of similar size if there are enough to merge, otherwise an empty list. */
     private List<CompactedFile> ofOneSize(List<CompactedFile> without) {
         for (long size = SMALLEST; size <= LARGEST_JOINED; size *= JOINED) {
             long most = size;

@@ -18,15 +18,15 @@ import java.nio.ByteBuffer;
  * 36  n    payload
  * </pre>
  *
- * The field at offset 2 is for recovery. A power cut can break any records that were not fsynced. But if a later,
- * intact record says that the broken one was already fsynced, it is damage.
+ * The field at offset 2 is for recovery. A power loss can tear any records that were not fsynced. But if a later,
+ * intact record shows that the invalid one was already fsynced, it is corruption.
  */
 final class RecordFormat {
     static final int HEADER_BYTES = 36;
     static final byte VERSION = 1;
     static final int CHECKSUM_AT = 32;
     static final int NOT_KNOWN = 0xFFFF;
-    /** Largest possible payload. A larger length is damage. */
+    /** The maximum payload size. A larger length indicates corruption. */
     static final int MAX_PAYLOAD_BYTES = 256 << 20;
 
     private static final int INTERNAL = 1;
@@ -65,7 +65,7 @@ final class RecordFormat {
                     b.getInt(at + CHECKSUM_AT));
         }
 
-        /** Whether this may be a record that fits into {@code room} bytes. */
+        /** Whether this may be a record that fits into {@code remaining} bytes. */
         boolean plausible(long room) {
             return version == VERSION
                     && (flags & ~INTERNAL) == 0
@@ -76,7 +76,7 @@ final class RecordFormat {
                     && term >= 0;
         }
 
-        /** The last entry that was surely fsynced when this record was written; -1 if not known. */
+        /** Returns the durable index at the time this record was written, or -1 if unknown. */
         long durableWhenWritten() {
             return behind == NOT_KNOWN ? -1 : index - behind;
         }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Writes entries as records, by one write for each full buffer. For one thread. */
+/** Writes entries as records, with one write per full buffer. Not thread-safe. */
 final class RecordOutput {
     private final Checksum checksum;
     private final ByteBuffer buffer;
@@ -17,7 +17,9 @@ final class RecordOutput {
         this.buffer = ByteBuffer.allocateDirect(bufferBytes);
     }
 
-    /** @param durable the last entry that is surely on disk */
+    /**
+     * @param durable the index of the last durable entry
+     */
     void write(DiskFile file, long offset, List<Entry> entries, long durable) throws IOException {
         long at = offset;
         buffer.clear();

@@ -83,7 +83,7 @@ final class RecoveredLog {
         return true;
     }
 
-    /** Reads the intact records before {@code cutFrom} (0 means all). Returns the cursor after them. */
+    /** Reads the intact records before {@code truncateFrom} (0 means all). Returns the cursor after them. */
     SegmentCursor scan(Segment segment, long cutFrom) throws IOException {
         SegmentCursor cursor =
                 new SegmentCursor(segment.file(), SegmentHeader.BYTES, segment.capacity, parts.checksum, (int)

@@ -6,8 +6,8 @@ import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 
 /**
- * The file {@value #NAME}. It is deleted when the disk is full, to make room for takes, snapshots and a start. Even writes
- * inside a file need room if the file system copies on write.
+ * The file {@value #NAME}, which reserves disk space. It is deleted when the disk is full, to free space for takes,
+ * snapshots and startup. On a copy-on-write file system even overwrites need space.
  */
 final class Reserve {
     static final String NAME = "reserve";
@@ -23,7 +23,10 @@ final class Reserve {
     private final DiskDirectory disk;
     private final int segmentBytes;
     private volatile boolean there;
-    /** Whether it was written since the start. Before, a backup may share its blocks, and deleting it frees nothing. */
+    /**
+     * Whether this process wrote the file. An older file may share its blocks with a backup, so deleting it may free
+     * nothing.
+     */
     @GuardedBy("this")
     private boolean own;
 
@@ -43,12 +46,12 @@ final class Reserve {
         return there;
     }
 
-    /** Bytes of the deleted reserve, which sends must not use. */
+    /** Returns the size of the released reserve, which sends must not use. */
     long missingBytes() {
         return givenUp ? bytes() : 0;
     }
 
-    /** Deletes the reserve. Returns false if it is gone already, or if it is not room that is missing. */
+    /** Deletes the reserve. Returns false if it is already gone or the error was not caused by a lack of space. */
     synchronized boolean giveUp(DiskFullException full) throws IOException {
         if (!there || !full.isForWantOfRoom()) {
             return false;
@@ -60,7 +63,7 @@ final class Reserve {
         return true;
     }
 
-    /** Writes, and again without the reserve if the disk is full. */
+    /** Runs the write. If the disk is full, releases the reserve and retries. */
     void useFor(Writing writing) throws IOException {
         try {
             writing.write();
@@ -72,7 +75,7 @@ final class Reserve {
         }
     }
 
-    /** Opens files at the start, and again without the reserve if the disk is full. */
+    /** Opens files at startup. If the disk is full, releases the reserve and retries. */
     static <T> T useAtStart(DiskDirectory disk, Opening<T> opening) throws IOException {
         try {
             return opening.open();
@@ -86,7 +89,7 @@ final class Reserve {
         }
     }
 
-    /** Creates the reserve again, if it is missing or older than this start, and there is enough room. */
+    /** Recreates the reserve if it is missing or predates this process, provided there is enough space. */
     synchronized void keep() throws IOException {
         if (!(there && own) && disk.usableBytes() > 4L * segmentBytes) {
             Preallocation.requireRoom(disk, bytes());

@@ -6,16 +6,16 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The file {@value #NAME}: what other nodes know of this one's cluster may be newer than this directory. So ids have to go on
- * far above all that it knows. People make it, empty, when they put a backup back; {@link DataDirectory#beginGeneration} makes
- * it, too. The first start after that notes its term in it.
+ * The marker file {@value #NAME}: other nodes may have newer data of this cluster than this directory, so ids must
+ * resume far above any that it knows. Operators create it, empty, when they restore a backup; so does
+ * {@link DataDirectory#beginGeneration}. The next start records its term in it.
  */
 final class RestoredFile {
     static final String NAME = "restored";
 
     private RestoredFile() {}
 
-    /** Makes it, also if there is an older one with the term of an earlier start. On disk when this returns. */
+    /** Durably creates the marker, replacing one that holds the term of an earlier start. */
     static void make(DiskDirectory disk) throws IOException {
         String temporary = NAME + DataDirectory.TEMPORARY;
         disk.delete(temporary);
@@ -26,7 +26,10 @@ final class RestoredFile {
         disk.sync();
     }
 
-    /** The term of the first start with this file, which is this one if it has none yet; -1 if there is no file. */
+    /**
+     * Returns the term of the first start with this marker, recording {@code term} if there is none yet. Returns -1
+     * without a marker.
+     */
     static long firstTerm(DiskDirectory disk, long term) throws IOException {
         if (!disk.list().contains(NAME)) {
             return -1;

@@ -39,7 +39,10 @@ final class RunGroup {
         return new RunList.Place(entry + k / count * distance, slot + (int) (k % count));
     }
 
-    /** Whether this group can follow one that ended there: ids and entries must grow and stay in their range. */
+    /**
+     * Whether this group can follow one that ended at the given id and entry: ids and entries must grow and stay in
+     * their range.
+     */
     boolean isPossible(long idBefore, long entryBefore) {
         return count > 0
                 && repeat > 0

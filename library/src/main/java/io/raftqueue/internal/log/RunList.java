@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places of the messages of one queue, as runs: {@code count} consecutive ids in consecutive slots of one entry.
+ * The locations of the messages of one queue, as runs: {@code count} consecutive ids in consecutive slots of one entry.
  * Equal runs at equal distances form a group, and groups are packed into chunks of bytes. So a run takes two to four
  * bytes, and much less in regular traffic. Ids and entries only grow. Not thread-safe.
  */
@@ -19,7 +19,7 @@ final class RunList {
         void run(long firstId, int count, long entry, int slot);
     }
 
-    /** The place of one message. */
+    /** The location of one message. */
     record Place(long entry, int slot) {}
 
     private static final class Chunk {
@@ -57,7 +57,7 @@ final class RunList {
         return open.repeat == 0;
     }
 
-    /** The id after the last one. */
+    /** Returns the id after the last one. */
     long nextId() {
         return open.nextId();
     }
@@ -123,7 +123,7 @@ final class RunList {
                 : ByteBuffer.wrap(chunks[chunk].groups);
     }
 
-    /** Receives groups in order, until it returns that it needs no more. */
+    /** Receives groups in order until it returns false. */
     private interface GroupVisitor {
         boolean goOn(RunGroup group);
     }
@@ -157,7 +157,7 @@ final class RunList {
         return lastChunk(chunk -> chunk.entryBefore < entry);
     }
 
-    /** The last chunk for which {@code holds} is true, or the first one. */
+    /** Returns the last chunk that matches {@code predicate}, or the first chunk. */
     private int lastChunk(Predicate<Chunk> holds) {
         int low = 0;
         int high = chunkCount - 1;
@@ -178,10 +178,10 @@ final class RunList {
     }
 
     /**
-     * As {@link #find(long)}.
+     * Like {@link #find(long)}.
      *
-     * @param lastFound the group of the message that was found last, or an empty one. The next message is mostly in the
-     *     same group
+     * @param lastFound the group of the message that was found last, or an empty one. The next message is usually in
+     *     the same group
      */
     @Nullable
     Place find(long id, RunGroup lastFound) {
@@ -222,7 +222,7 @@ final class RunList {
         });
     }
 
-    /** The lowest id in this entry or a later one, or {@link #nextId()} if there is none. */
+    /** Returns the lowest id in this entry or a later one, or {@link #nextId()} if there is none. */
     long firstIdFrom(long entry) {
         long[] found = {nextId()};
         if (isEmpty()) {

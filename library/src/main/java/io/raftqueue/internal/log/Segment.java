@@ -11,7 +11,10 @@ import java.nio.ByteBuffer;
  * closed when idle, because a long backlog has thousands of them. It is deleted only when no thread reads it.
  */
 final class Segment {
-    /** Small, because Linux caches a file in pieces of the size that was written, and each append and fsync walks a whole one. */
+    /**
+     * Kept small, because Linux caches a file in chunks of the size that was written, and each append and fsync walks a
+     * whole chunk.
+     */
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(32 << 10);
 
     private final DiskDirectory disk;
@@ -36,7 +39,7 @@ final class Segment {
 
     @GuardedBy("this")
     private boolean recentlyUsed;
-    /** The file was deleted, or closed for good. */
+    /** Whether the file was deleted or permanently closed. */
     @GuardedBy("this")
     private boolean over;
 
@@ -97,7 +100,7 @@ final class Segment {
         }
     }
 
-    /** The number of messages in its entries, as far as known. */
+    /** Returns the known number of messages in this segment's entries. */
     long messages() {
         return messages;
     }
@@ -108,18 +111,18 @@ final class Segment {
         messages = before + more;
     }
 
-    /** The number of its messages that may still be needed. */
+    /** Returns the number of messages that may still be needed. */
     long living() {
         return messages - forgotten;
     }
 
-    /** Subtracts from {@link #living()}. Only for reclaiming and recovery. */
+    /** Subtracts from {@link #liveMessages()}. Only for the reclaimer and recovery. */
     void forget(long more) {
         long before = forgotten;
         forgotten = before + more;
     }
 
-    /** Whether its summary is on disk. Then nothing is written to it any more. */
+    /** Whether the summary is durable, which seals the segment against further writes. */
     boolean isSummarized() {
         return summarized;
     }
@@ -128,7 +131,7 @@ final class Segment {
         summarized = true;
     }
 
-    /** The file was deleted, or closed for good. */
+    /** Whether the file was deleted or permanently closed. */
     synchronized boolean isOver() {
         return over;
     }
@@ -170,13 +173,13 @@ final class Segment {
         recentlyUsed = false;
     }
 
-    /** Closes the file for good, because another process may open the directory next. */
+    /** Closes the file permanently, because another process may open the directory next. */
     synchronized void close() {
         over = true;
         closeFile();
     }
 
-    /** Deletes the name at once. Readers can finish with the open file. */
+    /** Unlinks the file immediately. Current readers can finish with the open file. */
     synchronized void delete() throws IOException {
         if (users > 0) {
             file(); // a reader may not have opened it yet
@@ -197,7 +200,7 @@ final class Segment {
         }
     }
 
-    /** Writes and forces what the file has from {@code offset} to the last entry. */
+    /** Rewrites and fsyncs the bytes from {@code offset} to the end of the last entry. */
     void writeAgain(long offset) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(ZEROS.capacity(), end - offset));
         for (long at = offset; at < end; at += bytes.capacity()) {
@@ -208,7 +211,7 @@ final class Segment {
         file().force();
     }
 
-    /** Writes and forces zeros from {@code offset} to {@code until}, so that truncated entries never come back. */
+    /** Writes and fsyncs zeros from {@code offset} to {@code until}, so that truncated entries never reappear. */
     void zero(long offset, long until) throws IOException {
         zero(file(), offset, until);
         file().force();

@@ -8,11 +8,11 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the records of a segment one after the other. Never reads beyond the segment, even with damaged lengths. */
+/** Reads the records of a segment sequentially. Never reads beyond the segment, even if a length is corrupt. */
 final class SegmentCursor {
     enum Found {
         RECORD,
-        /** The end of the records: a zero in place of a version, or no room for a record. */
+        /** The end of the records: a zero in place of a version, or no space for a record. */
         END,
         /** Bytes that are not an intact record. */
         BROKEN
@@ -119,7 +119,7 @@ final class SegmentCursor {
         return Objects.requireNonNull(entry, "no record was read");
     }
 
-    /** The offset of the last record, or of the end or the broken bytes. */
+    /** Returns the offset of the record last read, of the end, or of the invalid bytes. */
     long recordStart() {
         return recordStart;
     }

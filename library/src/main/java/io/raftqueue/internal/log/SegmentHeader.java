@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * The first 64 bytes of a segment file. They are fsynced before the file gets its name, {@code log-<sequence>.seg} or
+ * The first 64 bytes of a segment file. They are fsynced before the file is renamed to {@code log-<sequence>.seg} or
  * {@code carried-<sequence>.seg}:
  *
  * <pre>
@@ -59,12 +59,12 @@ final class SegmentHeader {
         return kind.prefix + "0".repeat(Math.max(0, DIGITS - digits.length())) + digits + SUFFIX;
     }
 
-    /** The sequence number in a name, or -1 if it is not a log segment's name. */
+    /** Returns the sequence number in a name, or -1 if it is not a log segment's name. */
     static long sequenceOf(String name) {
         return sequenceOf(Kind.LOG, name, SUFFIX);
     }
 
-    /** The sequence number in a name, or -1 if the name is not of this kind or has another suffix. */
+    /** Returns the sequence number in a name, or -1 if the name is not of this kind or has another suffix. */
     static long sequenceOf(Kind kind, String name, String suffix) {
         if (!name.startsWith(kind.prefix) || !name.endsWith(suffix)) {
             return -1;

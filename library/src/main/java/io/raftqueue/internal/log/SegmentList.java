@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments with entries, oldest first. The last one is being written. Changes make a new array under a lock, so
- * readers need none. Before the newest snapshot, segments may be missing that were not needed any more.
+ * The segments with entries, oldest first; the last one is active. Copy-on-write, so readers need no lock. Before the
+ * newest snapshot there may be gaps where segments were reclaimed.
  */
 final class SegmentList {
     /** @param contiguous position of the first segment after the last gap */
@@ -100,7 +100,7 @@ final class SegmentList {
         return next;
     }
 
-    /** The first entry after the last gap; 0 if there are no entries. */
+    /** Returns the first entry after the last gap, or 0 if there are no entries. */
     long firstContiguous() {
         Snapshot snapshot = now;
         return snapshot.segments.length == 0 ? 0 : snapshot.segments[snapshot.contiguous].firstIndex();

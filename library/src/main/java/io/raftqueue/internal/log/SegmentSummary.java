@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The summary of a full segment, so that a start need not read the whole segment. For a log segment it is the file
- * {@code log-<sequence>.idx}; a compacted file has it at its end. It is on disk before a snapshot depends on it.
+ * The summary of a full segment, so that startup need not read the whole segment. For a log segment it is the file
+ * {@code log-<sequence>.idx}; a compacted file has it at its end. It is durable before a snapshot depends on it.
  *
  * <pre>
  *  0  i32     magic, version in the last byte
@@ -56,7 +56,7 @@ final class SegmentSummary {
 
     /**
      * Fills the segment, its terms and its internal entries from the summary. Returns a buffer at the runs, or null if
-     * the summary is damaged; then the filled-in data is invalid.
+     * the summary is corrupt; then the filled-in data is invalid.
      */
     static @Nullable ByteBuffer decode(
             byte[] bytes, Segment segment, TermIndex terms, InternalIndex internal, Checksum checksum) {
@@ -83,7 +83,7 @@ final class SegmentSummary {
             internal.read(in, first);
             return segment.points.read(in, entries, end) ? in : null;
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            return null; // the checksum matches, but the content is impossible
+            return null; // the checksum matches, but the content is invalid
         }
     }
 }

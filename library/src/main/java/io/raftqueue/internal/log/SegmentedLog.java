@@ -17,15 +17,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of a node. {@code append}, {@code truncateFrom}, {@code saveTermAndVote} and {@code draftSnapshot} belong to
- * the one thread that owns the consensus; {@link #sync()} to one other (or the same); any thread may read. jgroups-raft
- * sees it through {@code internal.jgroups.EngineLog}.
+ * A node's write-ahead log. {@code append}, {@code truncateFrom}, {@code saveTermAndVote} and {@code draftSnapshot} are
+ * confined to the Raft thread; {@link #sync()} to one other (or the same); any thread may read. jgroups-raft sees it
+ * through {@code internal.jgroups.EngineLog}.
  *
- * <p>Any disk error is final: {@link #failure()} has it before the exception is thrown, and from then on every call
- * that changes something throws. Only a {@link NoSpaceException} leaves everything as it was.
+ * <p>Any disk error is fatal: {@link #failure()} is set before the exception is thrown, and from then on every mutating
+ * call throws. Only a {@link NoSpaceException} leaves the log unchanged.
  */
 public final class SegmentedLog implements RaftStorage, AutoCloseable {
-    /** Extra room for record headers, and for the unused end of a segment. */
+    /** Extra space for record headers and the unused end of a segment. */
     private static final long SLACK = 64 << 10;
 
     private final LogParts parts;
@@ -56,7 +56,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
                     identity.clusterId());
         } catch (DiskFullException e) {
             throw new NoSpaceException(
-                    "no room for the log in " + disk.path() + " (" + e.getMessage() + "): make room and start again",
+                    "not enough disk space for the log in " + disk.path() + " (" + e.getMessage()
+                            + "): free some space and restart",
                     e);
         } catch (IOException e) {
             throw new LogFailedException("cannot read the log in " + disk.path() + ": " + e, e);
@@ -105,15 +106,15 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         // entries can still be read.
         List<Entry> found = to > lastIndex() ? List.of() : parts.reader.entries(from, to, maxBytes);
         if (found.isEmpty()) {
-            throw new IllegalArgumentException("entries " + from + " to " + to + " were asked for, the log holds "
+            throw new IllegalArgumentException("entries " + from + " to " + to + " were requested, the log holds "
                     + firstIndex() + " to " + lastIndex());
         }
         return ofOwnCluster(found);
     }
 
     /**
-     * Members before {@link DataDirectory#beginGeneration} belonged to another cluster. Nodes that join this one read of them
-     * here, and would take themselves for strangers.
+     * Rewrites configurations from before {@link DataDirectory#beginGeneration} with the current cluster id. Joining
+     * nodes would otherwise read the old id and conclude that they belong to another cluster.
      */
     private List<Entry> ofOwnCluster(List<Entry> entries) {
         List<Entry> shown = entries;
@@ -194,7 +195,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             return;
         }
         if (index < firstIndex() || index <= snapshotIndex()) {
-            throw new IllegalArgumentException("the log cannot be cut at " + index + ": it holds entries from "
+            throw new IllegalArgumentException("the log cannot be truncated at " + index + ": it holds entries from "
                     + firstIndex() + ", and a snapshot covers those up to " + snapshotIndex());
         }
         parts.requireNotCommitted(index);
@@ -207,7 +208,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         lastTime = last == null ? parts.snapshots.newest().snapshot().clusterTime() : last.time();
     }
 
-    /** The entries up to this one are committed, on this member or elsewhere. Fast. */
+    /** Records that the entries up to this index are committed, on this member or elsewhere. Does not block. */
     public void committed(long index) {
         parts.mark.committed(index);
     }
@@ -233,15 +234,15 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     /**
-     * Forces all entries appended before this call, and advances {@link #durableIndex()}. Fast if there are none.
+     * Fsyncs all entries appended before this call, and advances {@link #durableIndex()}. Fast if there are none.
      *
-     * @throws NoSpaceException if there is no room for some of them. They stay in memory: call this again later
+     * @throws NoSpaceException if there is no disk space for some of them. They stay buffered; retry later
      */
     public void sync() {
         writer.sync();
     }
 
-    /** The entry, or null if it is not stored. Entries before the first index may still be stored. */
+    /** Returns the entry, or null if it is not stored. Entries before the first index may still be stored. */
     public @Nullable Entry entry(long index) {
         return parts.reader.entry(index);
     }
@@ -250,7 +251,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return parts.messages;
     }
 
-    /** The encoded body of a message, or null if it is not stored any more. Callable from any thread. */
+    /** Returns the encoded body of a message, or null if it is no longer stored. Thread-safe. */
     public byte @Nullable [] body(long queueUid, long id) {
         gate.check();
         byte[] body = parts.bodies.body(queueUid, id);
@@ -260,7 +261,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return body;
     }
 
-    /** As {@link #body}, but null if it might take long. For threads that must not wait. */
+    /** Like {@link #body}, but returns null if the read might be slow. For threads that must not block. */
     public byte @Nullable [] bodyAtHand(long queueUid, long id) {
         return parts.bodies.bodyAtHand(queueUid, id);
     }
@@ -277,7 +278,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     /**
-     * Drafts a snapshot with the current waiting messages. Call it on the raft thread, right after
+     * Drafts a snapshot with the current waiting messages. Call it on the Raft thread, right after
      * {@code snapshot.index()} was applied. It is fast; any thread can publish the draft.
      */
     public SnapshotDraft draftSnapshot(StoredSnapshot snapshot) {
@@ -286,7 +287,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
 
     /**
      * Writes the snapshot to disk, atomically. A draft that is older than the newest snapshot is ignored. Its entries
-     * are forced first, because a log that ends before its snapshot counts as damaged.
+     * are fsynced first, because a log that ends before its snapshot counts as corrupt.
      */
     public void publish(SnapshotDraft draft) {
         if (writer.durable() < draft.snapshot().index()) {
@@ -295,7 +296,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         parts.snapshots.publish(draft);
     }
 
-    /** Whether a snapshot now would allow to delete files soon. Fast. */
+    /** Whether taking a snapshot now would let files be deleted soon. Cheap. */
     public boolean snapshotWouldFreeSpace() {
         Segment[] segments = parts.segments.all();
         // Segments with only takes have no messages, so they can be deleted after the next snapshot.
@@ -307,7 +308,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     /**
-     * Frees disk space: deletes files that are not needed, and copies the last needed messages out of others. Call it
+     * Frees disk space: deletes files that are no longer needed and compacts those with few live messages. Call it
      * every few seconds from a background thread. A removed message stays readable for at least one such interval, or,
      * if the {@linkplain #isScarce disk is nearly full}, until all members have the next snapshot.
      */
@@ -315,7 +316,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         reclaim(Set.of());
     }
 
-    /** As {@link #reclaim()}, but keeps these messages readable. Other threads may change the set meanwhile. */
+    /** Like {@link #reclaim()}, but keeps these messages readable. Other threads may modify the set concurrently. */
     public void reclaim(Set<MessageRange> unread) {
         reclaimer.run(unread);
     }
@@ -326,8 +327,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     /**
-     * Keeps the entries from this one on, as far as {@link LogOptions#retainedBytes()} allows, because another member
-     * may lack them. Callable from any thread.
+     * Retains the entries from this index on for lagging members, up to {@link LogOptions#retainedBytes()}.
+     * Thread-safe.
      */
     public void keepFrom(long index) {
         reclaimer.keepFrom(index);
@@ -362,7 +363,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         }
     }
 
-    /** Begins to receive a snapshot. Ends an older transfer. */
+    /** Starts receiving a snapshot, aborting any earlier transfer. */
     public IncomingSnapshot receiveSnapshot() {
         gate.check();
         IncomingSnapshot unfinished = incoming;
@@ -375,37 +376,37 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return next;
     }
 
-    /** What this member noted of the clocks before its last end; null if nothing. */
+    /** Returns the clock checkpoint written before this member last stopped, or null. */
     public @Nullable ClockNote clock() {
         return parts.noted;
     }
 
-    /** Notes the clocks, without waiting for the disk. Only one thread at a time may call this. */
+    /** Writes a clock checkpoint without fsync. Must not be called concurrently. */
     public void noteClock(ClockNote note) {
         gate.check();
         try {
             parts.clock.write(note);
         } catch (IOException e) {
-            throw gate.fail("noting the time", e);
+            throw gate.fail("saving the clock checkpoint", e);
         }
     }
 
-    /** Notes the clocks so that it outlasts a power cut. */
+    /** Writes and fsyncs a clock checkpoint. */
     public void noteClockForGood(ClockNote note) {
         if (gate.cause() != null || gate.isClosed()) {
-            return; // it ended before, and not in good order
+            return; // the log has already failed or been closed
         }
         noteClock(note);
         try {
             parts.clock.force();
         } catch (IOException e) {
-            throw gate.fail("noting the time", e);
+            throw gate.fail("saving the clock checkpoint", e);
         }
     }
 
     /**
-     * What others know may be newer than this directory, see {@link RestoredFile}. Returns the term of its first start since
-     * then; -1 if that is not so.
+     * Returns the term of the first start after this directory was restored, or -1 if it was not. See
+     * {@link RestoredFile}.
      */
     public long restoredInTerm() {
         try {
@@ -415,7 +416,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         }
     }
 
-    /** Deletes that file. */
+    /** Deletes the {@link RestoredFile} marker. */
     public void forgetRestored() {
         try {
             parts.disk.delete(RestoredFile.NAME);
@@ -429,7 +430,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return lastTime;
     }
 
-    /** What the log takes on disk, with the segment that was made ahead. */
+    /** Returns the log's size on disk, including the preallocated segment. */
     public long diskBytes() {
         return sizeInBytes() + parts.preallocation.bytes();
     }
@@ -459,7 +460,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             long watermark = parts.options.watermarkOf(total) + parts.reserve.missingBytes();
             return new DiskFigures(parts.disk.usableBytes(), watermark);
         } catch (IOException e) {
-            throw gate.fail("looking at the free space", e);
+            throw gate.fail("checking the free space", e);
         }
     }
 
@@ -472,7 +473,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         gate.listener(listener);
     }
 
-    /** When this returns, no thread uses the directory any more, so another process can open it. */
+    /** Closes the log. On return no thread uses the directory, so another process can open it. */
     @Override
     public void close() {
         parts.snapshots.publishing.lock();

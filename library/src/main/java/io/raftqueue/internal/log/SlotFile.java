@@ -8,18 +8,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small record that is always replaced as a whole. The file has two slots of 4096 bytes:
+ * A small record that is replaced atomically. The file has two slots of 4096 bytes:
  *
  * <pre>
  *  0  i32  magic of the record's kind, its version in the last byte
- *  4  i64  number of the write
+ *  4  i64  write sequence number
  * 12  i32  length n
  * 16  n    content
  * 16+n u32 CRC-32C of the incarnation and the bytes before
  * </pre>
  *
- * A write goes to one slot, and is valid after it is forced. Then the other slot gets the same record, without a force.
- * So an incomplete write leaves the record before it, and a stopped node survives damage of one slot.
+ * A write goes to one slot and is valid once fsynced. The record is then copied to the other slot without an fsync. A
+ * torn write therefore leaves the previous record, and a stopped node survives corruption of one slot.
  */
 final class SlotFile implements AutoCloseable {
     static final int SLOT_BYTES = 4096;
@@ -41,7 +41,7 @@ final class SlotFile implements AutoCloseable {
         this.content = content;
     }
 
-    /** Creates the file with its first record. File and name are on disk when this returns. */
+    /** Durably creates the file with its first record. */
     static SlotFile create(DiskDirectory disk, String name, int magic, Checksum checksum, byte[] content)
             throws IOException {
         String temporary = name + DataDirectory.TEMPORARY;
@@ -78,7 +78,7 @@ final class SlotFile implements AutoCloseable {
             if (best == null) {
                 throw new DamagedLogException(disk, name, 0, "neither of its two copies can be read");
             }
-            // This copy may be only in the page cache. If its fsync failed, only a new write brings it to the disk.
+            // This copy may exist only in the page cache. If its fsync failed, only a new write makes it durable.
             best.put(best.number, best.content, best.primary);
             opened = true;
             return best;
@@ -125,12 +125,12 @@ final class SlotFile implements AutoCloseable {
         return content.clone();
     }
 
-    /** Replaces the record. It is on disk when this returns. */
+    /** Durably replaces the record. */
     void write(byte[] newContent) throws IOException {
         put(number + 1, newContent.clone(), 1 - primary);
     }
 
-    /** Forces one copy, then writes the other. */
+    /** Writes and fsyncs one copy, then writes the other. */
     private void put(long newNumber, byte[] newContent, int target) throws IOException {
         byte[] slot = encode(magic, newNumber, newContent, checksum);
         file.writeFully(ByteBuffer.wrap(slot), (long) target * SLOT_BYTES);

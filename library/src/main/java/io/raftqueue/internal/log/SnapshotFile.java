@@ -12,15 +12,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot file, {@code snapshot-<index>.snap}. It is written under a temporary name, forced and renamed, and then
- * the directory is forced.
+ * A snapshot file, {@code snapshot-<index>.snap}. It is written under a temporary name, fsynced and renamed, and then
+ * the directory is fsynced.
  *
  * <pre>
  *  0  i64  "RQSNAP", 0, version 1
- *  8  i64  length of the whole
+ *  8  i64  total length
  * 16  i64  index, term, cluster time
  * 40  i64  index after which this log begins (0, or that of an installed snapshot)
- * 48  i64  first segment: those with lower numbers are void
+ * 48  i64  first segment: those with lower numbers are obsolete
  * 56  i64  first entry whose runs are in here; those of entries before are in summaries
  * 64  i32  length, state
  *  …  i32  length, configuration
@@ -46,7 +46,7 @@ record SnapshotFile(
     /** The waiting messages of one queue: {@code head <= id < next}. */
     record LiveQueue(long uid, long head, long next) {}
 
-    /** A field with an impossible value, and its offset in the file. */
+    /** A field with an invalid value, and its offset in the file. */
     record Impossible(long offset, String what) {}
 
     static final SnapshotFile NONE =
@@ -61,7 +61,7 @@ record SnapshotFile(
         return indexOf(name) >= 0;
     }
 
-    /** The index in a name, or -1 if it is not a snapshot's. */
+    /** Returns the index in a name, or -1 if it is not a snapshot's. */
     static long indexOf(String name) {
         if (!name.startsWith(PREFIX) || !name.endsWith(SUFFIX)) {
             return -1;
@@ -70,7 +70,7 @@ record SnapshotFile(
         return digits.matches("[0-9]{12,18}") ? Long.parseLong(digits) : -1;
     }
 
-    /** The bytes of the file, in pieces: the state may be a large part of the heap, and is not copied. */
+    /** Encodes the file as chunks, to avoid copying the state, which may be a large part of the heap. */
     List<byte[]> encode(Checksum checksum) {
         int stateBytes = snapshot.state().length;
         WireWriter head = new WireWriter(STATE_AT + Integer.BYTES);
@@ -93,7 +93,7 @@ record SnapshotFile(
         return pieces;
     }
 
-    /** Writes the state, the configuration and the queues, as a transfer has them too. */
+    /** Writes the state, the configuration and the queues in the layout shared with transfers. */
     void writeContent(WireWriter out) {
         out.putInt(snapshot.state().length).putBytes(snapshot.state());
         writeRest(out);
@@ -107,14 +107,14 @@ record SnapshotFile(
         }
     }
 
-    /** The same with the members written in another way. */
+    /** Returns a copy with another encoded configuration. */
     SnapshotFile withConfiguration(byte[] members) {
         var same = new StoredSnapshot(
                 snapshot.index(), snapshot.term(), snapshot.clusterTime(), snapshot.state(), members);
         return new SnapshotFile(same, logStart, firstSegment, runsFrom, queues, runs);
     }
 
-    /** The same without the state, which may be large. */
+    /** Returns a copy without the state, which may be large. */
     SnapshotFile withoutState() {
         return new SnapshotFile(
                 new StoredSnapshot(
@@ -148,7 +148,8 @@ record SnapshotFile(
             long behind = length - head.capacity() - Integer.BYTES;
             if (length >= 80 && head.getLong(0) == MAGIC && head.getLong(8) == length) {
                 int stateBytes = head.getInt(STATE_AT);
-                if (stateBytes >= 0 && stateBytes <= behind) { // read apart: it may be large, and is not copied
+                if (stateBytes >= 0
+                        && stateBytes <= behind) { // read separately to avoid copying it, as it may be large
                     state = new byte[stateBytes];
                     file.readFully(ByteBuffer.wrap(state), head.capacity());
                     rest = ByteBuffer.allocate((int) (length - head.capacity() - stateBytes));
@@ -185,7 +186,7 @@ record SnapshotFile(
         return rest.getInt(end) == (int) crc.getValue();
     }
 
-    /** The first impossible value, or null if there is none. The runs are checked when they are restored. */
+    /** Returns the first invalid value, or null if there is none. The runs are checked when they are restored. */
     @Nullable
     Impossible impossible() {
         long index = snapshot.index();

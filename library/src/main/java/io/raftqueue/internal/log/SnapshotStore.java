@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Publishes snapshots. It first forces the data on which a snapshot depends: the log up to its index, and the summaries
- * of full segments. Then it forces the snapshot, and then its name. Only after that, older data may be deleted.
+ * Publishes snapshots. It fsyncs, in order, the data that a snapshot depends on (the log up to its index and the
+ * summaries of full segments), the snapshot file, and the directory. Only then may older data be deleted.
  */
 final class SnapshotStore {
     private final LogParts parts;
@@ -21,9 +21,9 @@ final class SnapshotStore {
     /** The lock to publish, install, copy or delete files. */
     final ReentrantLock publishing = new ReentrantLock();
 
-    /** Without its state. */
+    /** The newest snapshot without its state. */
     private volatile SnapshotFile newest;
-    /** With its state, until the memory is needed. */
+    /** The newest snapshot with its state, until memory runs low. */
     private volatile SoftReference<SnapshotFile> whole;
 
     SnapshotStore(LogParts parts, SnapshotFile newest) {
@@ -32,7 +32,7 @@ final class SnapshotStore {
         this.whole = new SoftReference<>(newest);
     }
 
-    /** The newest published snapshot, or {@link SnapshotFile#NONE}. */
+    /** Returns the newest published snapshot, or {@link SnapshotFile#NONE}. */
     static SnapshotFile find(DiskDirectory disk, Checksum checksum) throws IOException {
         String newest = null;
         long highest = -1;
@@ -46,12 +46,12 @@ final class SnapshotStore {
         return newest == null ? SnapshotFile.NONE : SnapshotFile.read(disk, newest, checksum);
     }
 
-    /** The newest snapshot, but with an empty state. */
+    /** Returns the newest snapshot with an empty state. */
     SnapshotFile newest() {
         return newest;
     }
 
-    /** The newest snapshot. It is read from its file if its state is not in memory any more. */
+    /** Returns the newest snapshot with its state, reading the file if the state is no longer cached. */
     @SuppressWarnings("ReferenceEquality") // whether a newer one was published meanwhile
     SnapshotFile whole() {
         while (true) {
@@ -98,7 +98,8 @@ final class SnapshotStore {
             parts.messages.published(draft);
         } catch (DiskFullException e) {
             throw new NoSpaceException(
-                    "no room for a snapshot in " + parts.disk.path() + " (" + e.getMessage() + "): the older one stays",
+                    "not enough disk space for a snapshot in " + parts.disk.path() + " (" + e.getMessage()
+                            + "): the previous snapshot remains",
                     e);
         } catch (IOException e) {
             throw parts.gate.fail(
@@ -127,14 +128,14 @@ final class SnapshotStore {
         }
         if (!written.isEmpty()) {
             parts.disk.sync();
-            written.forEach(Segment::summarized); // only now, because a full disk may refuse the directory sync
+            written.forEach(Segment::summarized); // only now, because the directory fsync may fail on a full disk
         }
         return Math.max(runsFrom, newest.runsFrom());
     }
 
     /**
-     * Publishes a snapshot in place of the newest. If the disk is full, the older one stays valid. But after the new
-     * one has its name, any error is a failure of the log, because nobody knows which of the two a restart would find.
+     * Publishes a snapshot in place of the newest. If the disk is full, the previous one stays valid. After the rename
+     * any error is fatal, because it is unknown which of the two a restart would find.
      */
     void put(SnapshotFile file) throws IOException {
         String old = SnapshotFile.fileName(newest.snapshot().index());
@@ -145,7 +146,7 @@ final class SnapshotStore {
             newest = file.withoutState();
             parts.disk.delete(old);
         } catch (DiskFullException e) {
-            throw new IOException("the snapshot has its name, but " + e.getMessage(), e);
+            throw new IOException("the snapshot was renamed, but " + e.getMessage(), e);
         }
     }
 

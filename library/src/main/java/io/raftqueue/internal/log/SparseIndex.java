@@ -54,7 +54,9 @@ final class SparseIndex {
         }
     }
 
-    /** Returns false if it is impossible for a segment with this many entries that ends at {@code end}. */
+    /**
+     * Reads the index. Returns false if it is invalid for a segment with this many entries that ends at {@code end}.
+     */
     synchronized boolean read(ByteBuffer in, long entries, long end) {
         long count = RunList.varint(in);
         long ordinal = 0;

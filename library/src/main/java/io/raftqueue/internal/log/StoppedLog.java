@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** The log in the directory of a stopped node, or in a copy, as the next start would find it. Changes nothing. */
+/** A read-only view of the log of a stopped node, or of a copy, as the next start would recover it. */
 public final class StoppedLog implements AutoCloseable {
     private final DiskDirectory disk;
     private final NodeIdentity identity;
@@ -25,9 +25,10 @@ public final class StoppedLog implements AutoCloseable {
     /**
      * Reads the directory.
      *
-     * @param salvages whether to read what a damaged directory still has, see {@link #damage}; otherwise damage is refused
+     * @param salvage whether to read what remains of a corrupt directory instead of rejecting it, see
+     *     {@link #corruption}
      * @throws WrongDirectoryException if a node uses it, or it has no data of a cluster, or that of a newer release
-     * @throws DamagedLogException if it is damaged, and nothing can be read or {@code salvages} is false
+     * @throws DamagedLogException if it is corrupt, and nothing can be read or {@code salvage} is false
      */
     public static StoppedLog open(Path directory, BodyReader bodies, boolean salvages) {
         if (!Files.isDirectory(directory)) {
@@ -71,14 +72,14 @@ public final class StoppedLog implements AutoCloseable {
         return log;
     }
 
-    /** What is damaged, for people; null if nothing that was looked at. */
+    /** Returns a description of the corruption, or null if none was found in the data read. */
     public @Nullable String damage() {
         return parts.damage();
     }
 
     @Override
     public void close() {
-        parts.close(new IOException("nothing was to be written"));
+        parts.close(new IOException("the log is read-only"));
         disk.close();
     }
 }

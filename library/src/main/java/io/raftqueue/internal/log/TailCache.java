@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The newest entries, without a gap. Its size is bounded, but entries that are not yet in a file always stay. */
+/**
+ * A contiguous cache of the newest entries. Its size is bounded, but entries not yet written to a file are never
+ * evicted.
+ */
 final class TailCache {
     /** Memory of an entry without its payload, in bytes. */
     static final int OVERHEAD = 80;
@@ -45,7 +48,7 @@ final class TailCache {
         removeOldest();
     }
 
-    /** Keeps all entries from this index on, whatever their size; {@link Long#MAX_VALUE} keeps none. */
+    /** Pins all entries from this index on, regardless of size; {@link Long#MAX_VALUE} pins none. */
     synchronized void keepFrom(long index) {
         keptFrom = index;
         removeOldest();

@@ -5,10 +5,10 @@ import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Examines what follows the last intact record of a segment: whether there is anything, and if it proves damage. */
+/** Scans the bytes after the last intact record of a segment, to distinguish a torn write from corruption. */
 record TailScan(DiskFile file, Checksum checksum) {
     private static final int CHUNK = 1 << 20;
-    /** Limit for the search, because message bodies may look like records. If it is reached, the answer is damage. */
+    /** Bounds the search, because message bodies may look like records. Reaching it counts as corruption. */
     private static final long MOST_BYTES_CHECKED = 1L << 30;
 
     boolean allZero(long from, long until) throws IOException {
@@ -36,8 +36,8 @@ record TailScan(DiskFile file, Checksum checksum) {
     }
 
     /**
-     * The offset of an intact record that was written when the broken entry was already on disk; -1 if there is none.
-     * Tries every offset, because the length of the broken record is not known.
+     * Returns the offset of an intact record that was written when the invalid entry was already durable, or -1. Tries
+     * every offset, because the length of the invalid record is unknown.
      */
     long recordThatKnewDurable(long broken, long from, long until) throws IOException {
         long mostEntries = (until - from) / RecordFormat.HEADER_BYTES + 1;

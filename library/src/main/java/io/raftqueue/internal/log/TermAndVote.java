@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *  0  i64  term, never less than any written before
  *  8  u8   1 = voted in this term
  *  9  16   incarnation of the member voted for, else zeros
- * 25  i64  first index of a cut under way, 0 = none: recovery finishes it
- * 33  i64  generation: grows with each cut and each installed snapshot
+ * 25  i64  first index of a truncation in progress, 0 = none: recovery finishes it
+ * 33  i64  generation: grows with each truncation and each installed snapshot
  * </pre>
  */
 final class TermAndVote implements AutoCloseable {
@@ -85,7 +85,7 @@ final class TermAndVote implements AutoCloseable {
 
     void save(long newTerm, @Nullable UUID newVote) throws IOException {
         if (newTerm < term) {
-            throw new IllegalArgumentException("term " + newTerm + " is older than the promised term " + term);
+            throw new IllegalArgumentException("term " + newTerm + " is older than the stored term " + term);
         }
         if (newTerm == term && vote != null && !vote.equals(newVote)) {
             throw new IllegalArgumentException(
@@ -96,7 +96,7 @@ final class TermAndVote implements AutoCloseable {
         vote = newVote;
     }
 
-    /** The log is being truncated. After a crash, recovery finishes it. Older durable marks become invalid. */
+    /** Records the start of a truncation, which recovery completes after a crash. Invalidates older watermarks. */
     void beginCut(long index) throws IOException {
         long next = generation + 1;
         file.write(encode(term, vote, index, next));
@@ -109,7 +109,7 @@ final class TermAndVote implements AutoCloseable {
         cutFrom = 0;
     }
 
-    /** Makes older durable marks invalid, before the log is replaced. */
+    /** Invalidates older watermarks before the log is replaced. */
     void nextGeneration() throws IOException {
         long next = generation + 1;
         file.write(encode(term, vote, cutFrom, next));

@@ -33,7 +33,7 @@ final class TermIndex {
         lastTerm = at(Long.MAX_VALUE);
     }
 
-    /** Keeps only what entries from this one on need. */
+    /** Drops the term changes that are not needed for entries from this index on. */
     synchronized void forgetBefore(long index) {
         Long needed = terms.floorKey(index);
         if (needed != null) {

@@ -26,7 +26,7 @@ record TransferredSnapshot(SnapshotFile file, List<MessageRange> taken) {
         return all;
     }
 
-    /** The first impossible value, or null if there is none. */
+    /** Returns a description of the first invalid value, or null if there is none. */
     @Nullable
     String impossible() {
         SnapshotFile.Impossible inFile = file.impossible();

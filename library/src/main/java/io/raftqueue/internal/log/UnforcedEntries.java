@@ -8,13 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries that are not surely on disk yet. Some wait to be written, because the segment before theirs is not on disk,
- * or because the disk had no room. The others are in their file, but not forced: if that fails, the file may lack them,
- * and they wait again. Readers find all of them in the {@link TailCache}. The appending thread adds them, and the forcing
- * thread writes what waits. No thread uses the disk while it has this object's lock.
+ * The entries that are not yet durable. Some are buffered, because the preceding segment is not durable or the disk was
+ * full. The others are written but not fsynced; if the fsync fails, the file may lack them and they are buffered again.
+ * Readers find all of them in the {@link TailCache}. The appending thread adds entries, and the sync thread writes the
+ * buffered ones. No I/O is done under this object's lock.
  */
 final class UnforcedEntries {
-    /** Entries, and their place in a segment. */
+    /** Entries and their offset in a segment. */
     record Run(Segment segment, long at, List<Entry> entries) {
         private long bytes() {
             return entries.stream().mapToLong(RecordFormat::sizeOf).sum();
@@ -26,7 +26,7 @@ final class UnforcedEntries {
     }
 
     private final TailCache tail;
-    /** In their files; the oldest first. */
+    /** Written but not fsynced, oldest first. */
     @GuardedBy("this")
     private final Deque<Run> written = new ArrayDeque<>();
     /** All newer than those in {@link #written}. */
@@ -35,10 +35,10 @@ final class UnforcedEntries {
 
     @GuardedBy("this")
     private long waitingBytes;
-    /** The segments before this one are full and on disk. Later ones have no byte yet. */
+    /** The segment being written. Earlier segments are full and durable; later ones are still empty on disk. */
     @GuardedBy("this")
     private Segment inFile;
-    /** How often a force failed. */
+    /** The number of failed fsyncs. */
     @GuardedBy("this")
     private long failures;
 
@@ -56,8 +56,8 @@ final class UnforcedEntries {
     }
 
     /**
-     * Adds entries for the end of their segment. Returns -1 if they wait now. Otherwise the caller has to write them at
-     * once, and passes the number to {@link #wrote}.
+     * Adds entries at the end of their segment. Returns -1 if they were buffered. Otherwise the caller must write them
+     * immediately and pass the returned value to {@link #onWriteAttempt}.
      */
     synchronized long add(Run added) {
         if (added.segment() == inFile && waiting.isEmpty()) {
@@ -68,10 +68,10 @@ final class UnforcedEntries {
     }
 
     /**
-     * The caller tried to write these entries.
+     * Records the outcome of the caller's write.
      *
-     * @param since what {@link #add} returned
-     * @param whole false if there was no room for all of them
+     * @param failureCount the value that {@link #add} returned
+     * @param complete false if the disk was too full for all entries
      */
     synchronized void wrote(Run run, long since, boolean whole) {
         if (whole && since == failures) {
@@ -89,7 +89,10 @@ final class UnforcedEntries {
         keepInMemory();
     }
 
-    /** The next entries to write to this segment. Null if there are none: from now on, appends write to its file. */
+    /**
+     * Returns the next buffered entries for this segment, or null if there are none. After null, appends write directly
+     * to its file.
+     */
     synchronized @Nullable Run next(Segment segment) {
         Run first = waiting.peek();
         if (first == null || first.segment() != segment) {
@@ -99,14 +102,14 @@ final class UnforcedEntries {
         return first;
     }
 
-    /** The entries that {@link #next} returned are in their file. */
+    /** Records that the entries returned by {@link #next} were written. */
     synchronized void written() {
         Run run = waiting.remove();
         waitingBytes -= run.bytes();
         written.add(run);
     }
 
-    /** All entries up to this one are on disk. */
+    /** Records that all entries up to this index are durable. */
     synchronized void forced(long index) {
         while (!written.isEmpty() && written.element().last() <= index) {
             written.remove();
@@ -114,7 +117,10 @@ final class UnforcedEntries {
         keepInMemory();
     }
 
-    /** A force failed. The next one succeeds also if the file lacks what this one should have brought to the disk. */
+    /**
+     * Buffers the written entries again after a failed fsync, because the next fsync would succeed even if the file
+     * lacks them.
+     */
     synchronized void forceFailed() {
         failures++;
         while (!written.isEmpty()) {

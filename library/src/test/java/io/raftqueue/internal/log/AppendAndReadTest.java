@@ -153,7 +153,7 @@ class AppendAndReadTest {
         assertThat(after.log.term()).isEqualTo(7);
         assertThat(after.log.votedFor()).isEqualTo(candidate);
         assertThatThrownBy(() -> after.log.saveTermAndVote(6, null))
-                .hasMessageContaining("older than the promised term 7");
+                .hasMessageContaining("older than the stored term 7");
         assertThatThrownBy(() -> after.log.saveTermAndVote(7, new UUID(9, 9))).hasMessageContaining("already voted");
         after.log.append(List.of(LogFixture.entry(1, 3, 10)));
         after.close();

@@ -11,18 +11,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Handles the limit on open files. It is for the whole process, and connections of other hosts count too. When it is
- * reached, opening a file waits until others are closed. Creating a file is refused, as on a full disk: see
+ * Handles file descriptor exhaustion. The limit applies to the whole process and includes network connections. At the
+ * limit, opening a file blocks until descriptors are freed, and creating one fails as on a full disk: see
  * {@link DiskErrors}.
  */
 final class Descriptors {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final Path LIMITS = Path.of("/proc/self/limits");
     private static final File OPEN = new File("/proc/self/fd");
-    /** So many may have been closed between an error and the count. */
+    /** The number of descriptors that may be closed between an error and the count. */
     private static final int CLOSED_MEANWHILE = 16;
 
-    /** The largest number of open files. Read at the start, because reading it needs a descriptor. */
+    /** The limit on open files. Read at startup, because reading it needs a descriptor. */
     private static final long MOST = most();
 
     interface Opening<T> {
@@ -53,8 +53,8 @@ final class Descriptors {
     }
 
     /**
-     * Whether a file could not be opened for want of a descriptor. The JDK has no exception class for EMFILE and ENFILE,
-     * and their texts depend on the language and the C library. So this also counts the open files.
+     * Whether a file could not be opened because descriptors are exhausted. The JDK has no exception class for EMFILE
+     * and ENFILE, and their messages depend on the locale and the C library. So this also counts the open files.
      */
     static boolean areLacking(IOException e) {
         if (e instanceof NoSuchFileException
@@ -70,7 +70,8 @@ final class Descriptors {
             return false;
         }
         String[] open = OPEN.list();
-        return open == null || open.length > MOST - CLOSED_MEANWHILE; // null: there is none for the list either
+        return open == null
+                || open.length > MOST - CLOSED_MEANWHILE; // null: listing the directory needs a descriptor too
     }
 
     private static long most() {
@@ -83,7 +84,7 @@ final class Descriptors {
                 }
             }
         } catch (IOException | NumberFormatException e) {
-            return Long.MAX_VALUE; // not on Linux: the text has to do
+            return Long.MAX_VALUE; // not Linux: rely on the error message
         }
         return Long.MAX_VALUE;
     }

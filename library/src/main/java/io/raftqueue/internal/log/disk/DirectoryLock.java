@@ -17,13 +17,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a directory for one node. The lock of the file {@value #FILE} belongs to the process, and is lost when the
- * process closes any channel of that file. So a second node of this process must not even open it. That node finds a
- * lock on the directory itself, which the JDK notes for the whole process, also for classes of another class loader.
+ * Locks a directory for one node. The lock on the file {@value #FILE} belongs to the process and is lost when the
+ * process closes any channel of that file, so a second node in this process must not even open it. Such a node is
+ * stopped by a lock on the directory itself, which the JDK tracks process-wide, across class loaders.
  */
 final class DirectoryLock {
     static final String FILE = "LOCK";
-    /** What the nodes of this class loader call themselves. */
+    /** The owner descriptions of the nodes in this class loader. */
     private static final Map<Path, String> OWNERS = new ConcurrentHashMap<>();
 
     private final Path directory;
@@ -46,7 +46,7 @@ final class DirectoryLock {
         return file != null;
     }
 
-    /** Returns null if the directory is locked now, otherwise the text of its owner. */
+    /** Tries to acquire the lock. Returns null on success, otherwise a description of the current owner. */
     synchronized @Nullable String take(String owner) throws IOException {
         if (file != null) {
             return null;
@@ -74,7 +74,7 @@ final class DirectoryLock {
         }
     }
 
-    /** The text of the owner, or null if nobody has the lock. Keeps and changes nothing. */
+    /** Returns a description of the owner, or null if the lock is free. Has no lasting effect. */
     synchronized @Nullable String holder() throws IOException {
         Path lockFile = directory.resolve(FILE);
         String here = OWNERS.get(directory.toRealPath());
@@ -96,7 +96,7 @@ final class DirectoryLock {
         return "another application in process " + ProcessHandle.current().pid();
     }
 
-    /** Returns null if another node of this process has the directory. Other processes are not concerned. */
+    /** Returns null if another node in this process holds the directory. Does not affect other processes. */
     private @Nullable FileChannel lockInThisProcess() throws IOException {
         FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ);
         boolean free = true;
@@ -105,7 +105,7 @@ final class DirectoryLock {
         } catch (OverlappingFileLockException e) {
             free = false;
         } catch (IOException e) {
-            return channel; // this file system locks no directories
+            return channel; // this file system does not support directory locks
         } finally {
             if (!free) {
                 channel.close();
@@ -140,7 +140,7 @@ final class DirectoryLock {
         try {
             NioFile.create(path, posix);
         } catch (FileAlreadyExistsException e) {
-            return; // another process starts here, too: one of the two gets the lock
+            return; // another process is starting concurrently; one of the two gets the lock
         }
     }
 
@@ -149,7 +149,7 @@ final class DirectoryLock {
             channel.truncate(0);
             channel.write(ByteBuffer.wrap((owner + "\n").getBytes(StandardCharsets.UTF_8)), 0);
         } catch (IOException e) {
-            if (!(DiskErrors.ofWrite(e) instanceof DiskFullException)) { // on a full disk the lock has no text
+            if (!(DiskErrors.ofWrite(e) instanceof DiskFullException)) { // on a full disk the lock file stays empty
                 throw e;
             }
         }

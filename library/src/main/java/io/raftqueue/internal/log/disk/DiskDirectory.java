@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory of files, without subdirectories. Created, renamed and deleted names survive a power cut only after
+ * A directory of files, without subdirectories. Creations, renames and deletions are durable only after
  * {@link #sync()}. A full disk throws a {@link DiskFullException}, every other failure another {@link IOException}.
  */
 public interface DiskDirectory extends AutoCloseable {
-    /** The path, for people. */
+    /** Returns the path for use in messages. */
     String path();
 
     /** Creates an empty file, readable by its owner only. It must not exist. */
@@ -26,19 +26,19 @@ public interface DiskDirectory extends AutoCloseable {
     /** The names of all files, sorted. */
     List<String> list() throws IOException;
 
-    /** Returns when all names are on disk. */
+    /** Fsyncs the directory, making all creations, renames and deletions durable. */
     void sync() throws IOException;
 
     /**
      * Locks the directory for this process, until {@link #close()}.
      *
-     * @param owner text that others get when they find it locked
-     * @return null if the directory is locked now, otherwise the text of its current owner
+     * @param owner the description reported to others who find it locked
+     * @return null if the directory is locked now, otherwise the description of its current owner
      */
     @Nullable
     String lock(String owner) throws IOException;
 
-    /** The text of the lock's owner, or null if nobody uses the directory. Changes nothing. */
+    /** Returns the description of the lock's owner, or null if the directory is not locked. Changes nothing. */
     @Nullable
     String lockedBy() throws IOException;
 

@@ -9,20 +9,20 @@ import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 
 /**
- * Tells a full disk from a broken one. The JDK has no exception class for ENOSPC and EDQUOT, only the text of the C
- * library, in the language of the process.
+ * Distinguishes a full disk from a failed one. The JDK has no exception class for ENOSPC and EDQUOT, only the C
+ * library's localized message.
  */
 final class DiskErrors {
-    /** A device of Linux that is always full. */
+    /** A Linux device that is always full. */
     private static final Path FULL = Path.of("/dev/full");
 
     private static final String NO_ROOM = "no space left";
-    /** How this process calls a full disk. Learned at the start, when there is a descriptor for it. */
+    /** The ENOSPC message in this process's locale. Probed at startup, while a descriptor is available. */
     private static final String NO_ROOM_HERE = learn();
 
     private DiskErrors() {}
 
-    /** Loads all classes that are needed here: when no file can be opened, none can be loaded. */
+    /** Preloads the classes needed here, because none can be loaded once descriptors are exhausted. */
     static void load() {
         ofName(new DiskFullException(NO_ROOM_HERE));
         ofName(new IOException(FULL.toString()));
@@ -35,25 +35,25 @@ final class DiskErrors {
         } catch (IOException e) {
             return e instanceof FileSystemException
                     ? NO_ROOM
-                    : reason(e); // a FileSystemException: it has no such device
+                    : reason(e); // a FileSystemException means that the device does not exist
         }
     }
 
-    /** The text of the C library, in small letters, without the file's name. */
+    /** Returns the C library's message in lower case, without the file name. */
     static String reason(IOException e) {
         String text = e instanceof FileSystemException f ? f.getReason() : e.getMessage();
         return String.valueOf(text).toLowerCase(Locale.ROOT);
     }
 
-    /** The exception of a write or fsync: a {@link DiskFullException} if the disk or a quota is full. */
+    /** Translates a write or fsync error to a {@link DiskFullException} if the disk or a quota is full. */
     static IOException ofWrite(IOException e) {
         String reason = reason(e);
-        // Most languages have the word "quota" in their text of EDQUOT, which no device provokes.
+        // No device can provoke EDQUOT, but its message contains "quota" in most languages.
         boolean full = reason.contains(NO_ROOM) || reason.contains(NO_ROOM_HERE) || reason.contains("quota");
         return full ? new DiskFullException(String.valueOf(e.getMessage()), e) : e;
     }
 
-    /** The exception of an operation that makes a name or opens a file, which may also lack a descriptor. */
+    /** Translates the error of creating, renaming or opening a file, which may also fail for lack of a descriptor. */
     static IOException ofName(IOException e) {
         IOException translated = ofWrite(e);
         return translated == e && Descriptors.areLacking(e)

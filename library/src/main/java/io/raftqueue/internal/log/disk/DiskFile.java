@@ -4,7 +4,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** An open file. Written data is on disk only after {@link #force()}. Thread-safe. */
+/** An open file. Written data is durable only after {@link #force()}. Thread-safe. */
 public interface DiskFile extends AutoCloseable {
     /** The name inside its directory. */
     String name();
@@ -17,7 +17,7 @@ public interface DiskFile extends AutoCloseable {
     /** Reads at the position, perhaps less than fits into the buffer. Returns -1 at or after the end. */
     int read(ByteBuffer target, long position) throws IOException;
 
-    /** Returns when all earlier writes are on disk. */
+    /** Fsyncs the file, making all earlier writes durable. */
     void force() throws IOException;
 
     @Override
@@ -36,7 +36,7 @@ public interface DiskFile extends AutoCloseable {
         }
     }
 
-    /** As {@link #writeFully}. Returns false on a full disk: then the file may have a part of it. */
+    /** Like {@link #writeFully}, but returns false on a full disk, in which case the write may be partial. */
     default boolean writeIfRoom(ByteBuffer source, long position) throws IOException {
         try {
             writeFully(source, position);
@@ -46,7 +46,7 @@ public interface DiskFile extends AutoCloseable {
         }
     }
 
-    /** As {@link #force}. Returns false on a full disk: then a power cut may undo earlier writes. */
+    /** Like {@link #force}, but returns false on a full disk, in which case a power loss may undo earlier writes. */
     default boolean forceIfRoom() throws IOException {
         try {
             force();

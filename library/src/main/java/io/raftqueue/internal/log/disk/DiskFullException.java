@@ -26,7 +26,10 @@ public final class DiskFullException extends IOException {
         return new DiskFullException(message, cause, false);
     }
 
-    /** Whether space is missing. False if the process has too many open files: then deleting files does not help. */
+    /**
+     * Whether the disk is out of space. False if the process has too many open files, where deleting files does not
+     * help.
+     */
     public boolean isForWantOfRoom() {
         return forWantOfRoom;
     }

@@ -46,7 +46,7 @@ public final class NioDirectory implements DiskDirectory {
             } else {
                 Files.createDirectories(absolute);
             }
-            // Forces each parent that got a new name, from the top down, so that the names survive a power cut.
+            // Fsyncs each parent that gained an entry, top down, so that the directories survive a power loss.
             for (Path made = existing; made != null && !made.equals(absolute); ) {
                 syncPath(made);
                 made = made.resolve(absolute.subpath(made.getNameCount(), made.getNameCount() + 1));
@@ -128,7 +128,7 @@ public final class NioDirectory implements DiskDirectory {
         }
     }
 
-    /** Waits for free file descriptors, but only when the directory is locked. Before, it throws at once. */
+    /** Waits for a free file descriptor if the directory is locked; otherwise fails immediately. */
     private <T> T await(Descriptors.Opening<T> opening) throws IOException {
         return !lock.isHeld() ? opening.open() : Descriptors.await(opening);
     }

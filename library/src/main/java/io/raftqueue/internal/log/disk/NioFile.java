@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class NioFile implements DiskFile {
     /**
-     * Most bytes to read or write at a time. The JDK copies heap buffers through a direct buffer, and keeps one for
+     * The maximum size of one read or write. The JDK copies heap buffers through a direct buffer, and keeps one for
      * each thread with the largest size ever used.
      */
     private static final int MOST_AT_ONCE = 256 << 10;
@@ -126,7 +126,7 @@ final class NioFile implements DiskFile {
         }
     }
 
-    /** Limits a heap buffer to {@link #MOST_AT_ONCE} bytes. The callers continue until all is done. */
+    /** Limits a heap buffer to {@link #MAX_IO_BYTES} bytes. Callers loop until they are done. */
     private static ByteBuffer piece(ByteBuffer buffer) {
         boolean large = !buffer.isDirect() && buffer.remaining() > MOST_AT_ONCE;
         return large ? buffer.limit(buffer.position() + MOST_AT_ONCE) : buffer;
@@ -177,7 +177,7 @@ final class NioFile implements DiskFile {
         return channel;
     }
 
-    /** Closes a channel. An error does no harm, because all important data was forced before. */
+    /** Closes a channel. An error loses no data, because everything important was already fsynced. */
     static void closeQuietly(Closeable channel) {
         try {
             channel.close();
