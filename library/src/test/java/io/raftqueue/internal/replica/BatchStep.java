@@ -1,6 +1,6 @@
 package io.raftqueue.internal.replica;
 
-/** What the raft thread of a {@link SimulatedMember} is about to do. A stall may begin before each of these. */
+/** The next action of a {@link SimulatedMember}'s Raft thread. A stall can be injected before each one. */
 enum BatchStep {
     READ_MONOTONIC_CLOCK,
     READ_WALL_CLOCK,

@@ -25,14 +25,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Batches wait for more commands, and a busy leader lets its next entry tell what is committed. Nobody may wait long for that.
- * Here no member gets a tick: it works when something comes, or when {@link ReplicaCore#idleNanos} is over. Times are simulated.
+ * Batches linger for more commands, and a busy leader piggybacks the commit index on its next entry. Neither may delay
+ * a caller for long. Members get no ticks here: they run when input arrives or {@link ReplicaCore#idleNanos} has
+ * elapsed. Time is simulated.
  */
 class BusyLeaderStoriesTest {
     private static final long STEP = MILLI / 10;
     private static final long ONE_WAY = 5 * STEP;
 
-    /** Far less than the time between heartbeats. */
+    /** Far less than the heartbeat interval. */
     private static final long SOON = 10 * MILLI;
 
     private final NodeStory story = new NodeStory(3, 1 << 20);
@@ -41,7 +42,7 @@ class BusyLeaderStoriesTest {
     private final SimulatedMember follower = story.followers().get(0);
     private final Map<SimulatedMember, Long> sleepsUntil = new HashMap<>();
 
-    /** Messages that had nothing but the commit index. */
+    /** The number of messages that carried only the commit index. */
     private int commitMessages;
 
     private int wakesForNothing;
@@ -49,7 +50,7 @@ class BusyLeaderStoriesTest {
 
     BusyLeaderStoriesTest() {
         story.passes(1);
-        // So that the next regular heartbeat is far away.
+        // Postpone the next regular heartbeat.
         leader.read(new CompletableFuture<>(), SOON);
         nodes.network.oneWayNanos = ONE_WAY;
         passes(SOON);
@@ -69,7 +70,7 @@ class BusyLeaderStoriesTest {
         assertThat(nodes.verdicts).isEmpty();
     }
 
-    /** As the raft thread does it, but for the ticks. */
+    /** Runs one iteration of the Raft thread, without ticks. */
     private void turn(SimulatedMember m) {
         for (int from = 0; from < nodes.members.size(); from++) {
             while (nodes.network.pending(from, m.slot)) {
@@ -92,7 +93,7 @@ class BusyLeaderStoriesTest {
         }
     }
 
-    /** Returns how long it took. */
+    /** Waits for the condition and returns the elapsed time. */
     private long soon(BooleanSupplier condition) {
         long begun = nodes.now;
         while (!condition.getAsBoolean()) {
@@ -103,12 +104,13 @@ class BusyLeaderStoriesTest {
     }
 
     private CompletableFuture<Result> send(SimulatedMember at) {
-        byte[] number = ByteBuffer.allocate(Long.BYTES).putLong(++sent).array(); // by which the checks know it
+        byte[] number =
+                ByteBuffer.allocate(Long.BYTES).putLong(++sent).array(); // identifies the message for the checkers
         var body = new MessageBody(number, "application/octet-stream", Map.of(), 0, null);
         return story.submit(at, new Command.Send(NodeStory.QUEUE, body), 10);
     }
 
-    /** One caller on the leader sends so many, each as soon as it has its answer. Ends with the last answer. */
+    /** Sends messages sequentially from one caller on the leader. Returns after the last response. */
     private void sendsInARow(int messages) {
         for (int i = 0; i < messages; i++) {
             soon(send(leader)::isDone);
@@ -153,7 +155,7 @@ class BusyLeaderStoriesTest {
         assertThat(soon(() -> knowsAll(follower))).isLessThanOrEqualTo(ONE_WAY);
     }
 
-    /** The leader's own entry is committed with it, and no other follows. */
+    /** The leader's own entry commits together with the follower's, and no other entry follows. */
     @Test
     void aCallerOnAFollowerIsAnsweredAsFastAsByAnIdleLeader() {
         long usual = soon(send(follower)::isDone);
@@ -194,7 +196,7 @@ class BusyLeaderStoriesTest {
         assertThat(soon(follower.core.consensus::configurationCommitted)).isLessThanOrEqualTo(ONE_WAY);
     }
 
-    /** Without the old leader, its successor has no majority here, and would never learn it. */
+    /** Without the old leader, the successor has no majority here and would never learn the commit index. */
     @Test
     void aLeaderThatHandsOverAndClosesHasToldAllThatItAnswered() {
         nodes.crash(story.followers().get(1), false);
@@ -208,7 +210,9 @@ class BusyLeaderStoriesTest {
         assertThat(follower.core.appliedIndex()).isEqualTo(answered);
     }
 
-    /** They wait until the new leader has applied its first entry. With a member away, nothing else wakes it then. */
+    /**
+     * They wait until the new leader has applied its first entry. With one member down, nothing else wakes the leader.
+     */
     @Test
     void batchesThatCameEarlyToANewLeaderAreAnsweredSoon() {
         nodes.crash(story.followers().get(1), false);

@@ -10,9 +10,13 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The newest entry of a quiet cluster is old. A member that has just got it does not know the time yet. */
+/**
+ * The last entry of an idle cluster is old, so a member that has just received it does not know the current time yet.
+ */
 class CalendarAfterCatchingUpTest {
-    /** @param steps how long it runs after it has caught up; a heartbeat comes every 20 */
+    /**
+     * @param steps how long the member runs after catching up; a heartbeat arrives every 20 steps
+     */
     @ParameterizedTest
     @ValueSource(ints = {3, 30})
     void aDelayGoesOnThoughAllEndJustAfterOneCaughtUp(int steps) {

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A power cut takes what was not forced. The first note of the clocks, and one that corrects it, must outlast that. */
+/** A power cut loses unsynced writes. The first clock record, and any record that corrects it, must survive one. */
 class CalendarPowerCutTest {
     private static void send(NodeStory story, long delayMillis, long lifeMillis) {
         var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), delayMillis, lifeMillis);
@@ -45,13 +45,13 @@ class CalendarPowerCutTest {
         assertThat(taken(story)).isEqualTo(1);
     }
 
-    /** Machines without a battery for their clock: it is set soon after each start. */
+    /** Models machines without a clock battery, whose clock is set shortly after each boot. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void clocksThatWereSetBeforeAPowerCutEndNothingEarly(int voters) {
         NodeStory story = new NodeStory(voters);
         story.passes(2);
-        story.nodes.members.forEach(member -> member.core.wallClock.close()); // an older note is on the disk
+        story.nodes.members.forEach(member -> member.core.wallClock.close()); // leaves an older clock record on disk
         story.nodes.members.forEach(member -> member.wallError = 3_600_000);
         story.passes(2);
         send(story, -1, 600_000);
@@ -59,6 +59,6 @@ class CalendarPowerCutTest {
 
         powerCut(story, 10);
 
-        assertThat(taken(story)).as("it lives for ten minutes").isEqualTo(1);
+        assertThat(taken(story)).as("the TTL is ten minutes").isEqualTo(1);
     }
 }

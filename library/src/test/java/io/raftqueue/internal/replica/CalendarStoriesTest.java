@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Durations over stops and starts of all members, on wall clocks that go on meanwhile. */
+/** Tests durations across full cluster restarts while the wall clocks keep running. */
 class CalendarStoriesTest {
     private static MessageBody body(String key) {
         return new MessageBody(new byte[10], "text/plain", Map.of(), 0, key);
@@ -78,7 +78,7 @@ class CalendarStoriesTest {
         send(story, 0, 0, null);
         story.answered(story.submit(story.leader(), new DeliveryCommand.Lease(NodeStory.QUEUE, 1, 0, 8_000, 7), 30));
         allDown(story, 60);
-        assertThat(taken(story)).as("nobody can tell that it worked").isZero();
+        assertThat(taken(story)).as("the lease does not run during the outage").isZero();
         for (int run = 0; run < 4; run++) {
             story.passes(3);
             allDown(story, 1);
@@ -99,7 +99,7 @@ class CalendarStoriesTest {
         assertThat(taken(story)).isEqualTo(1);
     }
 
-    /** No member can tell whether the workers had that time: their acks waited as well. */
+    /** No member knows whether the workers could use that time, because their acks were blocked too. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void aLeaseStandsStillWhileAllArePaused(int voters) {
@@ -118,7 +118,7 @@ class CalendarStoriesTest {
         assertThat(taken(story)).isEqualTo(1);
     }
 
-    /** The cluster's time goes by its leaders' clocks, and loses a little with each of them. */
+    /** Cluster time follows the leader's clock and drifts a little with each leader. */
     @Test
     void aKeyIsKnownForItsWindowHoweverLongTheMembersRan() {
         NodeStory story = new NodeStory(3);

@@ -15,39 +15,40 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Cures of what careful use broke, each switched off: a cluster at work, or in the hands of an operator, must notice within
- * {@link #MOST} schedules. What simulated clusters do not reach, or would not notice alone, other tests find, and
- * {@link io.raftqueue.mutants.CuresOfTheNodeTest} switches some of those cures off, too:
+ * Disables fixes for defects found in normal operation, one at a time. The load or operator simulation must detect each
+ * mutant within {@link #MAX_SCHEDULES} schedules. Other tests cover the defects that these simulations cannot reach or
+ * detect, and {@link io.raftqueue.mutants.CuresOfTheNodeTest} disables some of those fixes too:
  *
  * <table>
- * <caption>Kinds of defects, and what finds them</caption>
- * <tr><td>handlers that take long; callers who give up, cancel or are closed upon</td>
- *     <td>CallersOfAClusterTest, PutBackTest, WaitingCallersTest</td></tr>
- * <tr><td>messages that were put back, purged or browsed</td><td>PutBackTest, BrowseTest, StateModelTest</td></tr>
- * <tr><td>clients that hang up, answers that are too large or too slow</td>
- *     <td>GoneClientsTest, UndeliveredAnswersTest, HttpLimitsTest</td></tr>
- * <tr><td>codecs that fail</td><td>CodecsTest, ReplicatedQueueTest</td></tr>
- * <tr><td>who was away for a short time is sent what waits: two cures cover each other</td>
- *     <td>ShortAbsenceTest, SnapshotTransferTest</td></tr>
- * <tr><td>snapshots noted while the disk is busy</td>
- *     <td>SnapshotsOnABusyDiskTest, MessagesAndSnapshotsTest</td></tr>
- * <tr><td>another cluster: a mistyped join, one of the past</td><td>StrangeClusterStoriesTest</td></tr>
- * <tr><td>takes from a full disk, leaders without room</td><td>FullDiskTest, LeaderDiskSpaceStoriesTest</td></tr>
- * <tr><td>work and files of reclaiming, transfers to slow members, snapshots of idle nodes</td>
- *     <td>SpaceInProportionTest, TransferStoriesTest</td></tr>
- * <tr><td>memory of old large batches</td><td>LargeBatchesTest</td></tr>
- * <tr><td>interrupts, closing while the disk works</td>
- *     <td>InterruptedCallersTest, ClosedWhileReclaimingTest</td></tr>
- * <tr><td>strangers at the Raft port, frames that nobody can read</td>
- *     <td>HostilePeerTest, FrameMemoryTest, ForwardedBatchesTest</td></tr>
- * <tr><td>few file descriptors</td><td>FewDescriptorsTest, HttpLimitsTest</td></tr>
+ * <caption>Kinds of defects and the tests that detect them</caption>
+ * <tr><td>slow handlers; callers that time out, cancel or race with close</td>
+ * <td>CallersOfAClusterTest, PutBackTest, WaitingCallersTest</td></tr>
+ * <tr><td>returned, purged or browsed messages</td><td>PutBackTest, BrowseTest, StateModelTest</td></tr>
+ * <tr><td>clients that disconnect, oversized or slow responses</td>
+ * <td>GoneClientsTest, UndeliveredAnswersTest, HttpLimitsTest</td></tr>
+ * <tr><td>failing codecs</td><td>CodecsTest, ReplicatedQueueTest</td></tr>
+ * <tr><td>whole backlog sent after a short outage (two fixes mask each other)</td>
+ * <td>ShortAbsenceTest, SnapshotTransferTest</td></tr>
+ * <tr><td>snapshots recorded while the disk is busy</td>
+ * <td>SnapshotsOnABusyDiskTest, MessagesAndSnapshotsTest</td></tr>
+ * <tr><td>a foreign cluster: mistyped join, earlier cluster</td><td>StrangeClusterStoriesTest</td></tr>
+ * <tr><td>takes on a full disk, leaders without disk space</td>
+ * <td>FullDiskTest, LeaderDiskSpaceStoriesTest</td></tr>
+ * <tr><td>cost of reclamation, transfers to slow members, snapshots of idle nodes</td>
+ * <td>SpaceInProportionTest, TransferStoriesTest</td></tr>
+ * <tr><td>memory retained by old large batches</td><td>LargeBatchesTest</td></tr>
+ * <tr><td>interrupts, closing during disk I/O</td>
+ * <td>InterruptedCallersTest, ClosedWhileReclaimingTest</td></tr>
+ * <tr><td>unknown peers on the Raft port, malformed frames</td>
+ * <td>HostilePeerTest, FrameMemoryTest, ForwardedBatchesTest</td></tr>
+ * <tr><td>file descriptor exhaustion</td><td>FewDescriptorsTest, HttpLimitsTest</td></tr>
  * </table>
  */
 @Tag("campaign")
 class CareMutantsTest {
     private static final int MOST = 20;
 
-    /** A cluster in the hands of an operator. */
+    /** Mutants for the operator simulation. */
     enum Handled {
         A_RESTORED_DIRECTORY_HAS_ITS_OLD_SESSIONS(OperatorStep.RESTORE_ALL, nodes -> nodes.livesDiffer = false),
         NOBODY_SAYS_THAT_A_COPY_IS_OLD(
@@ -69,7 +70,7 @@ class CareMutantsTest {
         }
     }
 
-    /** A cluster at work. */
+    /** Mutants for the load simulation. */
     enum AtWork {
         HEARTBEATS_WAIT_BEHIND_DATA(Kind.LARGE_BATCH, "election: ", nodes -> nodes.network.dataApart = false),
         THE_DISK_HOLDS_UP_ITS_LEADER(Kind.HANGING_DISK, "election: ", nodes -> nodes.forcesApart = false),

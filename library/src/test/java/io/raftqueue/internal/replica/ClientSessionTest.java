@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** One member's session: what its callers see, and what goes to the leader. */
+/** Tests one member's session: the results that its callers see and the batches that it forwards to the leader. */
 class ClientSessionTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
@@ -110,7 +110,7 @@ class ClientSessionTest {
 
         send("c", SECOND);
         session.pump(MILLI / 4);
-        assertThat(serials()).as("as many wait as are under way").containsExactly(2L);
+        assertThat(serials()).as("as many commands are queued as are in flight").containsExactly(2L);
 
         send("d", SECOND);
         session.pump(2 * MILLI);
@@ -119,7 +119,9 @@ class ClientSessionTest {
         assertThat(serials()).as("two milliseconds after the last").containsExactly(3L);
     }
 
-    /** A member of an older release stops at what it cannot read, and decides by the rules that it knows. */
+    /**
+     * A member on an older release stops at a command that it cannot decode, and applies only the rules that it knows.
+     */
     @Test
     void batchesAreOfTheLevelThatAllMembersRead() {
         node.formatLevel = 1;
@@ -133,18 +135,20 @@ class ClientSessionTest {
         assertThat(forwarded).extracting(CommandBatch::level).containsExactly(1, 5);
     }
 
-    /** In the second release, some commands were of level 2 or 3: so an old log may have such batches. */
+    /** In the second release some commands had format level 2 or 3, so an old log may contain such batches. */
     @Test
     void whatWasTakenInBeforeAnotherMemberJoinedWaitsForItsLevel() {
         node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, true))));
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
         open = false;
         submit(new DeliveryCommand.Lease("orders", 1, 0, 0, 7), new CompletableFuture<>(), SECOND);
-        node.formatLevel = 0; // nothing is known of a member that has just joined
+        node.formatLevel = 0; // the level of a member that has just joined is unknown
         node.hears(core, new AppendRequest(1, 1, 1, 2, 0, List.of(LoneCore.threeVoters(2))));
         open = true;
         session.pump(0);
-        assertThat(forwarded).as("the new member might stop at it").isEmpty();
+        assertThat(forwarded)
+                .as("the new member might not be able to decode it")
+                .isEmpty();
         node.formatLevel = CommandCodec.SECOND_LEVEL;
         node.pass(core, 20);
         session.pump(0);
@@ -244,7 +248,7 @@ class ClientSessionTest {
         applies(1);
         tick(6_510 * MILLI);
         tick(6_900 * MILLI);
-        assertThat(serials()).as("answers come again").isEmpty();
+        assertThat(serials()).as("responses have resumed").isEmpty();
         tick(6_920 * MILLI);
         assertThat(serials()).containsExactly(3L);
     }
@@ -256,13 +260,13 @@ class ClientSessionTest {
         sent("c");
         serials();
         session.resendFrom(2, MILLI);
-        session.resendFrom(2, 2 * MILLI); // c brought a refusal too
+        session.resendFrom(2, 2 * MILLI); // c was rejected too
         assertThat(serials()).containsExactly(2L, 3L);
         session.resendFrom(2, 500 * MILLI);
         assertThat(serials()).containsExactly(2L, 3L);
         applies(1);
         applies(2);
-        session.resendFrom(2, 1_000 * MILLI); // overtaken
+        session.resendFrom(2, 1_000 * MILLI); // a stale rejection
         assertThat(serials()).isEmpty();
         assertThat(session.epoch()).isEqualTo(ClientSession.epochOf(100, 7));
     }
@@ -275,7 +279,7 @@ class ClientSessionTest {
         CompletableFuture<Result> c = sent("c");
         serials();
         core.state().retainSessions(Set.of()); // removed
-        core.state().retainSessions(Set.of(LoneCore.SELF)); // and brought in again
+        core.state().retainSessions(Set.of(LoneCore.SELF)); // and added again
         session.resendFrom(1, MILLI);
         assertThat(forwarded)
                 .extracting(CommandBatch::epoch)
@@ -326,7 +330,7 @@ class ClientSessionTest {
         assertThat(session.idle()).isTrue();
     }
 
-    /** Else a network that is too slow for all would carry only what nobody waits for any more. */
+    /** Otherwise a saturated network would carry only commands whose callers have already timed out. */
     @Test
     void whileAllIsBusyNothingIsSentThatCannotBeAnsweredInItsTime() {
         long start = SECOND;
@@ -346,7 +350,7 @@ class ClientSessionTest {
         assertThat(inTime).isNotDone();
     }
 
-    /** The time without a leader says nothing about how long the next one takes. */
+    /** Time spent without a leader says nothing about the next leader's latency. */
     @Test
     void whatWaitedForANewLeaderDoesNotMakeItBusy() {
         long frozen = SECOND;
@@ -406,11 +410,11 @@ class ClientSessionTest {
         session.close(() -> new NoLeaderException("not applied"), "this node was closed");
         assertThat(failure(underWay)).isInstanceOf(OutcomeUnknownException.class);
         assertThat(failure(waiting)).isInstanceOf(NoLeaderException.class);
-        assertThat(late).as("of the one under way, and of the one who left").containsExactly(null, null);
+        assertThat(late).as("for the in-flight call and the cancelled call").containsExactly(null, null);
         assertThat(session.idle()).isTrue();
     }
 
-    /** Headers have no part in the limits of a batch, and one long text can stand in many of them. */
+    /** Headers do not count toward the batch limits, and many of them can share one long string. */
     @Test
     void aBatchOfMoreBytesThanCanBeCountedIsTooLarge() {
         MessageBody message = new MessageBody(new byte[1], "text/plain", Map.of("h", "\u4e2d".repeat(60_000)), 0, null);

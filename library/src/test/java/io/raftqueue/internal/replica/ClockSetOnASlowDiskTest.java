@@ -9,7 +9,9 @@ import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A lone node waits 600 ms for each fsync, one after the other. It must notice all the same that its clock is set. */
+/**
+ * A single node stalls for 600 ms on each of many consecutive fsyncs. It must still detect a step of its wall clock.
+ */
 class ClockSetOnASlowDiskTest {
     private final NodeStory story = new NodeStory(1);
     private final SimulatedMember node = story.leader();
@@ -36,7 +38,7 @@ class ClockSetOnASlowDiskTest {
         Result taken = story.answered(story.submit(node, new Command.Take(NodeStory.QUEUE, 1), 30));
 
         assertThat(((Result.Taken) taken).count())
-                .as("a life of ten minutes, after 75 s")
+                .as("a TTL of ten minutes, after 75 s")
                 .isEqualTo(1);
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What operators read in a node's log when others come and go. */
+/** Tests the lines that a node logs when other members become reachable or unreachable. */
 class ClusterEventLogTest {
     private final LoggedLines lines = new LoggedLines(ClusterEventLog.class);
     private final LoneCore node = new LoneCore();
@@ -42,7 +42,7 @@ class ClusterEventLogTest {
         }
     }
 
-    /** It becomes a member, and hears its leader, node01, for ten seconds. */
+    /** Makes the node a member and delivers heartbeats from its leader, node01, for ten seconds. */
     private void follows() {
         node.hears(
                 core, new AppendRequest(1, 0, 0, 2, 0, List.of(LoneCore.configuration(1, false), LoneCore.voters(2))));
@@ -62,7 +62,7 @@ class ClusterEventLogTest {
         assertThat(lines.told()).containsExactly("WARN node02 has contact with node01 again");
     }
 
-    /** A program that embeds a node sees else only that its calls wait. */
+    /** Otherwise an embedding application would only see that its calls block. */
     @Test
     void whoWaitsForItsFirstClusterSaysForWhomOnce() {
         pass(20, false);
@@ -72,7 +72,7 @@ class ClusterEventLogTest {
                 .startsWith("INFO node02 is not ready: in no cluster yet: waiting for a member at app1:3001");
     }
 
-    /** Such as the ways in which the addresses of a host fail, which are tried in turns. It may wait for months. */
+    /** For example, the addresses of a host are tried in turn and fail differently. The node may wait for months. */
     @Test
     void reasonsThatTakeTurnsAreToldOnceAndANewOneAgain() {
         var other = new PublishedStatus(new CoreStatusSource(new LoneCore().start(new Begin.Join("app2:3001"))));
@@ -111,7 +111,7 @@ class ClusterEventLogTest {
         assertThat(lines.told()).containsExactly("WARN node02 accepts sends again");
     }
 
-    /** Its own log explains why the others did not hear it. */
+    /** The node's own log explains why the others lost contact with it. */
     @Test
     void whoWasSuspendedSaysSoAfterwards() {
         follows();
@@ -131,7 +131,7 @@ class ClusterEventLogTest {
                 .contains("WARN node02 receives from node01, but cannot reach it at app1:3001: host app1 is not known");
     }
 
-    /** As long as the node runs, its log goes on. */
+    /** Event logging must continue for as long as the node runs. */
     @Test
     void aMomentWithoutMemoryDoesNotEndTheLog() {
         var looks = new AtomicInteger();

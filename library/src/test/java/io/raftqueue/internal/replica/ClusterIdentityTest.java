@@ -24,7 +24,7 @@ import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** How a node comes into a cluster, whatever ends in the middle of it. */
+/** Tests bootstrapping and joining a cluster, including failures partway through. */
 class ClusterIdentityTest {
     private final LoneCore node = new LoneCore();
 
@@ -71,10 +71,10 @@ class ClusterIdentityTest {
             node.pass(core, 400);
             node.hears(core, new Heartbeat(1, i, 1, 0));
         }
-        assertThat(knocks()).as("while a leader is heard").isZero();
+        assertThat(knocks()).as("while in contact with a leader").isZero();
         node.pass(core, 10_000);
         assertThat(knocks())
-                .as("what made it a member was lost with that leader")
+                .as("the entry that added it was lost with that leader")
                 .isPositive();
     }
 
@@ -85,7 +85,7 @@ class ClusterIdentityTest {
         assertThat(node.status(joining).notReady().toString())
                 .contains("waiting for a member at app1:3001", "join through another one");
         assertThat(new PublishedStatus(new CoreStatusSource(joining)).situation())
-                .as("what its callers are told")
+                .as("the reason that callers see")
                 .contains("waiting for a member at app1:3001");
     }
 
@@ -102,7 +102,7 @@ class ClusterIdentityTest {
         assertThat(node.status(core).notReady().toString()).contains("removed from cluster");
     }
 
-    /** The next leader may not know of it, and nobody asks again for a node that only waits. */
+    /** The next leader may not know the learner, and nobody repeats the join request for a node that only waits. */
     @Test
     void aLearnerWhoseLeaderIsGoneSaysMoreThanThatItCatchesUp() {
         ReplicaCore core = node.start(new Begin.AwaitJoin());
@@ -134,7 +134,7 @@ class ClusterIdentityTest {
                                 LoneCore.configuration(3, false))));
     }
 
-    /** Until it is committed, the others may still need this node. */
+    /** Until the removal is committed, the others may still need this node. */
     @Test
     void aRemovalIsToldOnceItIsCommitted() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
@@ -161,7 +161,7 @@ class ClusterIdentityTest {
         assertThat(node.status(again).removed()).isTrue();
         assertThat(node.membersChanged).isEqualTo(told + 1);
         node.hears(again, new AppendRequest(1, 3, 1, 4, 0, List.of(LoneCore.configuration(4, true))));
-        assertThat(node.status(again).removed()).as("brought in again").isFalse();
+        assertThat(node.status(again).removed()).as("added again").isFalse();
     }
 
     @Test
@@ -173,10 +173,10 @@ class ClusterIdentityTest {
         assertThat(knocks()).isZero();
         node.disk = node.disk.killed();
         node.pass(node.start(new Begin.Join("app1:3001")), 20_000);
-        assertThat(knocks()).as("nor when it is started again").isZero();
+        assertThat(knocks()).as("nor after a restart").isZero();
     }
 
-    /** Else it would be told again as the reason of whatever comes later. */
+    /** Otherwise the stale rejection would be reported as the cause of later problems. */
     @Test
     void whatTheClusterHadAgainstANodeIsForgottenOnceItIsSentEntries() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
@@ -199,7 +199,7 @@ class ClusterIdentityTest {
         }
     }
 
-    /** While its first entry is on its way to the disk, it would be wrong to say that it stays. */
+    /** While its first entry is still being written, the node must not report that it keeps its cluster. */
     @Test
     void whoBeganAnewByMistakeHearsOneAdviceHoweverSlowItsDisk() {
         Logger door = (Logger) LoggerFactory.getLogger(MembershipRequests.class.getPackageName());
@@ -223,7 +223,9 @@ class ClusterIdentityTest {
         }
     }
 
-    /** It heard nobody meanwhile, and must not store anything before the older cluster can tell it. */
+    /**
+     * The node received nothing during the stall, and must not store anything before the older cluster can reach it.
+     */
     @Test
     void aNewClusterThatStoodStillWaitsOnForAnOlderOne() {
         ReplicaCore core = node.start(new Begin.Bootstrap());

@@ -14,21 +14,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the committed commands did to the messages of one queue that is leased from, told message by message, and whether that
- * keeps the promises: nobody gets a message that is done or another's, first deliveries come in order, and all is counted.
+ * Models the effect of committed commands on each message of one leased queue, and checks the delivery guarantees: no
+ * message is delivered while it is leased or after it is done, first deliveries are in order, and the stats add up.
  */
 final class CommittedDeliveries implements CommittedHistory.Witness {
-    /** One message. */
+    /** The state of one message. */
     static final class Job {
         final long id;
         final long value;
-        /** How often it was given out since it was sent or requeued. */
+        /** The number of deliveries since the message was sent or requeued. */
         int deliveries;
 
         long entry;
-        /** Cluster time when its lease ends; 0 if nobody has it. */
+        /** The cluster time at which the lease expires, or 0 if the message is not leased. */
         long until;
-        /** Not before that cluster time may it be given out. */
+        /** The earliest cluster time at which the message may be delivered. */
         long notBefore;
 
         boolean fenced;
@@ -48,7 +48,7 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         }
     }
 
-    /** Told when a message is given out again because its lease ended, of which nobody said anything. */
+    /** Notified when a message is redelivered because its lease expired without an ack or nack. */
     interface Expiry {
         void given(Job job, long endedEntry);
     }
@@ -77,7 +77,6 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         return jobs.get(id);
     }
 
-    /** An entry was applied. */
     @Override
     public void applied(long index, long time, CommandBatch batch, List<Result> results) {
         jobs.values().forEach(job -> endLease(job, time));
@@ -140,7 +139,7 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
                 if (last) {
                     job.until = Math.max(job.until, time + extend.leaseMillis());
                 } else {
-                    wrong.accept("extended: " + job + ", by another than its holder");
+                    wrong.accept("extended: " + job + ", by a worker that does not hold the lease");
                 }
             });
         } else if (command instanceof DeliveryCommand.Rewrite) {
@@ -156,11 +155,11 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         }
     }
 
-    /** The message, which nobody may have. */
+    /** Returns the message, after checking that it is available for delivery. */
     private Job free(long id, long time) {
         Job job = jobs.get(id);
         if (job == null || job.gone || job.dead || job.until > 0 || job.notBefore > time) {
-            wrong.accept("delivery: " + (job == null ? "message " + id + " was never sent" : job) + ", is given out at "
+            wrong.accept("delivery: " + (job == null ? "message " + id + " was never sent" : job) + ", is delivered at "
                     + time);
             return job == null ? new Job(id, 0) : job;
         }
@@ -170,7 +169,7 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
     private void given(Result.Leased leased, long id, long index, long time) {
         Job job = free(id, time);
         if (job.entry == 0 && id < lastFirst) {
-            wrong.accept("order: message " + id + " is given out first after message " + lastFirst);
+            wrong.accept("order: message " + id + " is first delivered after message " + lastFirst);
         }
         if (job.entry > 0) {
             redelivered++;
@@ -186,7 +185,7 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         job.notBefore = 0;
         job.until = time + leased.leaseMillis();
         if (leased.deliveryCount() != job.deliveries || leased.entry() != index) {
-            wrong.accept("delivery count: " + job + ", is given out as " + leased);
+            wrong.accept("delivery count: " + job + ", is delivered as " + leased);
         }
     }
 
@@ -194,14 +193,16 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         void settle(Job job, boolean last);
     }
 
-    /** @param way is told of those that were not refused as stale, and whether it was the last delivery */
+    /**
+     * @param action called for each delivery that was not rejected as stale, with whether it is the latest one
+     */
     private void settled(List<Delivery> deliveries, Result.Settled settled, Way way) {
         for (int i = 0; i < deliveries.size(); i++) {
             Job job = jobs.get(deliveries.get(i).id());
             boolean last = job != null && job.entry == deliveries.get(i).entry() && !job.fenced && !job.gone;
             if (settled.stale().contains(i)) {
                 if (last) {
-                    wrong.accept("stale: so its holder was told of " + job + ", and nobody else had it since");
+                    wrong.accept("stale: reported to the holder of " + job + ", although it was not redelivered");
                 }
             } else if (job == null || job.entry != deliveries.get(i).entry()) {
                 wrong.accept("fenced: " + job + ", was settled by delivery " + deliveries.get(i));
@@ -218,17 +219,17 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
             job.acked = true;
             acked++;
         } else if (!job.acked) {
-            wrong.accept("acked: so it was told to the holder of " + job + ", and it was not done");
+            wrong.accept("acked: reported to the holder of " + job + ", although it was not acknowledged");
         }
     }
 
     private void gaveBack(Job job, boolean last, DeliveryCommand.Nack nack, long time) {
         if (!last) {
-            return; // said once more
+            return; // a duplicate nack
         }
         job.fenced = true;
         if (job.until == 0 && nack.ending() == Ending.RETRY) {
-            return; // a failure that the end of the lease had told before
+            return; // the lease expiry has already counted this failure
         }
         job.until = 0;
         if (nack.ending() == Ending.REJECT) {
@@ -242,7 +243,7 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         }
     }
 
-    /** Whether the state's figures are what the messages come to. */
+    /** Checks that the state machine's stats match the model. */
     void compare(QueueFigures figures) {
         long dead = jobs.values().stream().filter(job -> job.dead).count();
         long out = figures.depth()
@@ -261,7 +262,8 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
                 || figures.deliveries().setAside() != setAside) {
             wrong.accept("counts: " + jobs.size() + " were sent, " + acked + " acknowledged, " + taken + " taken, "
                     + dead
-                    + " are set aside, " + setAside + " ever were, " + redelivered + " came again; the figures are "
+                    + " are dead letters, " + setAside + " ever were, " + redelivered
+                    + " were redelivered; the stats are "
                     + figures);
         }
     }

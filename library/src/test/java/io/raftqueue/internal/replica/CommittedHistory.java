@@ -20,11 +20,12 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The entries that any member committed, which must be the same for all (state machine safety), and what they come to on
- * a state beside the members': the truth about calls whose callers never heard.
+ * Records the entries that any member committed, which must be identical on all members (State Machine Safety), and
+ * applies them to a reference state machine. That state is the ground truth for calls whose outcome the caller never
+ * learned.
  */
 final class CommittedHistory {
-    /** A take that found something. */
+    /** A take that returned a message. */
     record Taken(int queue, long id) {}
 
     private record Session(UUID node, long start) {}
@@ -38,20 +39,20 @@ final class CommittedHistory {
     private final Map<Taken, Long> valueOf = new HashMap<>();
     private final Map<Long, Long> idOfValue = new HashMap<>();
     private final Map<Session, List<Taken>> takesOf = new LinkedHashMap<>();
-    /** Of messages that {@link LoadClients} sent. */
+    /** The numbers of the messages that {@link LoadClients} sent. */
     private final Set<Long> numbers = new HashSet<>();
 
-    /** One state of so many is compared: what differs once differs for long. */
+    /** State hashes are compared only at every nth index, because a divergence persists. */
     private static final int COMPARED = 4;
 
     private boolean ended;
     int configurations;
 
-    /** Told of each entry that was applied and what its commands came to. */
+    /** Notified of each applied entry and the results of its commands. */
     interface Witness {
         void applied(long index, long time, CommandBatch batch, List<Result> results);
 
-        /** The calendar went on without a leader, and leases did not. */
+        /** Called when the cluster wall clock advanced without a leader, while leases were paused. */
         default void noLeaderFor(long millis) {}
     }
 
@@ -61,13 +62,13 @@ final class CommittedHistory {
         this.nodes = nodes;
     }
 
-    /** Nothing is compared from here on. */
+    /** Stops all further comparisons. */
     void end() {
         ended = true;
         entries.clear();
     }
 
-    /** What this member committed since last time. */
+    /** Checks the entries that the member has committed since the last call. */
     void compare(SimulatedMember m) {
         if (ended) {
             return;
@@ -99,7 +100,7 @@ final class CommittedHistory {
         if (applied != m.comparedState && applied > 0 && applied % COMPARED == 0 && applied <= entries.size()) {
             m.comparedState = applied;
             if (m.core.state().hash() != hashes.get((int) applied / COMPARED - 1)) {
-                nodes.wrong("state: that of " + m.name + " at " + applied + " differs from what the log comes to");
+                nodes.wrong("state: that of " + m.name + " at " + applied + " differs from the reference state");
             }
         }
     }
@@ -152,7 +153,7 @@ final class CommittedHistory {
         }
     }
 
-    /** Committed without anybody's doubt: how many. */
+    /** Returns the number of committed entries. */
     int size() {
         return entries.size();
     }
@@ -161,32 +162,32 @@ final class CommittedHistory {
         return entries.get((int) index - 1).term();
     }
 
-    /** Whether that message of a {@link LoadClients} was stored. */
+    /** Returns whether the {@link LoadClients} message with this number was stored. */
     boolean hasNumber(long number) {
         return numbers.contains(number);
     }
 
-    /** The message that a send came to; null when it was never applied. */
+    /** Returns the ID of the message that a send created, or null if the send was never applied. */
     Long idOf(long value) {
         return idOfValue.get(value);
     }
 
-    /** What that message carries; null when no such was sent. */
+    /** Returns the value in the message, or null if no such message was sent. */
     Long valueOf(int queue, long id) {
         return valueOf.get(new Taken(queue, id));
     }
 
-    /** Where the log has that send; 0 when it has not. */
+    /** Returns the log index of the send, or 0 if it is not in the log. */
     long indexOfSend(long value) {
         return indexOfSend.getOrDefault(value, 0L);
     }
 
-    /** Where the log has the take of that message; 0 when it has not. */
+    /** Returns the log index of the take that removed the message, or 0 if there is none. */
     long indexOfTake(Taken taken) {
         return indexOfTake.getOrDefault(taken, 0L);
     }
 
-    /** Is told what the takes of one life of one directory removed, in order. */
+    /** Receives, in order, the messages taken through one data directory between two restarts. */
     interface SessionReader {
         void read(UUID node, long start, List<Taken> removed);
     }

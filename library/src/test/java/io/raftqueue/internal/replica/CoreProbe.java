@@ -6,7 +6,7 @@ import io.raftqueue.internal.membership.Membership;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Lets tests of the runtime reach behind a {@link ReplicaFacade}, to block its threads or to inspect it. */
+/** Gives runtime tests access to the internals of a {@link ReplicaFacade}, to block its threads or inspect it. */
 public final class CoreProbe {
     private CoreProbe() {}
 
@@ -26,7 +26,7 @@ public final class CoreProbe {
         return replica.core.membership;
     }
 
-    /** On the raft thread. */
+    /** Must be called on the Raft thread. */
     public static UUID leader(ReplicaFacade replica) {
         return replica.core.consensus.leader();
     }

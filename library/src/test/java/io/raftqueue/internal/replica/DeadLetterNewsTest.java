@@ -36,7 +36,7 @@ class DeadLetterNewsTest {
         return replica.submit(command, System.nanoTime() + 20 * SECOND).join();
     }
 
-    /** Its worker was a client over HTTP, perhaps, or has died: nobody else would tell. */
+    /** The worker may have been an HTTP client or may have died, so nothing else would report the dead letter. */
     @Test
     void aRunningNodeTellsOfADeadLetter(@TempDir Path directory) {
         String address = ReplicasFixture.freeAddresses(1).get(0);
@@ -44,7 +44,7 @@ class DeadLetterNewsTest {
             await().until(() -> replica.status().ready());
             List<String> told = new ArrayList<>();
             await().until(
-                            () -> { // what comes before the node looks for the first time is not news
+                            () -> { // dead letters from before the node's first check are not logged
                                 reject(replica);
                                 return told.addAll(lines.told());
                             });
@@ -93,7 +93,9 @@ class DeadLetterNewsTest {
         var news = new DeadLetterNews();
         news.look(follows, List.of(figures(1, 2)), 0);
         news.look(leads, List.of(figures(1, 2)), 0);
-        assertThat(lines.told()).as("of an earlier leader's time").isEmpty();
+        assertThat(lines.told())
+                .as("dead letters from an earlier leader's term")
+                .isEmpty();
 
         for (int second = 1; second <= 90; second++) {
             news.look(leads, List.of(figures(second, 2 + second)), second * SECOND);

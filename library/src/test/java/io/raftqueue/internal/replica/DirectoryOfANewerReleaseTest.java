@@ -10,7 +10,7 @@ import io.raftqueue.internal.queue.CommandCodec;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Somebody went back to this release after the last member had left it: the node says so, and changes nothing. */
+/** After a downgrade from a newer format, the node reports the incompatibility and leaves the data unchanged. */
 class DirectoryOfANewerReleaseTest {
     private static final byte[] NEWER = {(byte) (CommandCodec.LEVEL + 1), 1, 1};
 

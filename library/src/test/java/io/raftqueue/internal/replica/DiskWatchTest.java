@@ -34,7 +34,7 @@ class DiskWatchTest {
         }
     }
 
-    /** Sends and takes alternate there, each of which needs or frees some space. */
+    /** At the limit, sends and takes alternately use and free a little space. */
     @Test
     void aDiskThatStaysAtTheLimitIsToldOnce() {
         passes(10, 33);

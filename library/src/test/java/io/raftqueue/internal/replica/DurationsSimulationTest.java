@@ -18,32 +18,32 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every promise that has a duration, while all members stop and start again and again, idle and busy, on wall clocks that go
- * on. {@code -Ddurations.seeds=1000} plays more schedules, {@code -Ddurations.seed=7} begins with that one.
+ * Checks every time-based guarantee across repeated full cluster restarts, idle and under load, while the wall clocks
+ * keep running. {@code -Ddurations.seeds=1000} runs more schedules and {@code -Ddurations.seed=7} sets the first seed.
  */
 @Tag("slow")
 class DurationsSimulationTest {
     private static final int STEPS = 60;
 
-    /** What commands, elections and heartbeats take in the simulation. */
+    /** The allowance for commands, elections and heartbeats in the simulation. */
     private static final long SLACK_MILLIS = 2_500;
 
-    /** How late the calendar may be after each start. */
+    /** How far the cluster wall clock may fall behind with each restart, in milliseconds. */
     private static final long SLACK_A_START = 100;
 
     private static final long WINDOW_MILLIS = 600_000;
     private static final long LEASE_MILLIS = 15_000;
 
-    /** A message, by its id, and when its time comes. */
+    /** A deadline, and the restart count when it was set. */
     private record Timed(long at, int starts) {}
 
     private NodeStory story;
     private SplittableRandom random;
     private int starts;
-    /** A member whose wall clock is set to anything now and then. */
+    /** A member whose wall clock is occasionally set to a random time. */
     private @Nullable SimulatedMember wrong;
 
-    /** How long there was a leader in all. */
+    /** The total time during which the cluster had a leader. */
     private long led;
 
     private final Map<Long, Timed> delayed = new TreeMap<>();
@@ -51,7 +51,7 @@ class DurationsSimulationTest {
     private final Map<String, Long> keyIds = new HashMap<>();
     private final Map<String, Timed> keys = new HashMap<>();
 
-    /** When the only lease ends, by {@link #led}. */
+    /** When the only lease expires, measured by {@link #millisWithLeader}. */
     private @Nullable Timed lease;
 
     @Test
@@ -123,17 +123,17 @@ class DurationsSimulationTest {
         starts++;
     }
 
-    /** Nobody can tell whether workers went on meanwhile. */
+    /** The members cannot know whether workers kept running during the pause. */
     private void pauseAll(int seconds) {
         story.nodes.members.forEach(m -> m.paused = true);
         story.passes(seconds);
         story.nodes.members.forEach(m -> m.paused = false);
-        story.passes(1); // who led may go on for a moment
+        story.passes(1); // the old leader may remain leader briefly
         story.within(30, () -> story.leaderOrNull() != null);
         starts++;
     }
 
-    /** The others go on without it, if there are any. */
+    /** Suspends the leader. The other members, if any, continue without it. */
     private void freezeLeader(int seconds) {
         SimulatedMember leader = story.leader();
         leader.paused = true;
@@ -175,9 +175,10 @@ class DurationsSimulationTest {
     }
 
     private void take(String queue, LongConsumer each) {
-        pass(1); // what is due becomes ready
+        pass(1); // due messages become ready
         Result taken = story.answered(story.submit(story.leader(), new Command.Take(queue, 1_000), 30));
-        if (taken instanceof Result.Taken run && run.count() > 0) { // else it is empty, or there is no such queue yet
+        if (taken instanceof Result.Taken run
+                && run.count() > 0) { // otherwise the queue is empty or does not exist yet
             for (long id = run.firstId(); id < run.firstId() + run.count(); id++) {
                 each.accept(id);
             }
@@ -199,7 +200,7 @@ class DurationsSimulationTest {
         assertThat(now()).as("message %d comes", id).isLessThan(timed.at() + late(timed));
     }
 
-    /** A lease ends by the time with a leader alone, however short each run is. */
+    /** Only time with a leader counts toward lease expiry, however short each run is. */
     private void lease() {
         if (lease == null) {
             send("leased", -1, -1, null);
@@ -213,9 +214,9 @@ class DurationsSimulationTest {
                 story.submit(story.leader(), new DeliveryCommand.Lease("leased", 1, 0, LEASE_MILLIS, 7), 30));
         boolean came = ((Result.Leased) result).count() > 0;
         if (lease != null && came) {
-            assertThat(led).as("leased before its end").isGreaterThan(lease.at() - SLACK_MILLIS);
+            assertThat(led).as("redelivered before the lease expired").isGreaterThan(lease.at() - SLACK_MILLIS);
         } else if (lease != null) {
-            assertThat(led).as("not leased after its end").isLessThan(lease.at() + late(lease));
+            assertThat(led).as("not redelivered after the lease expired").isLessThan(lease.at() + late(lease));
         }
         lease = came ? new Timed(led + LEASE_MILLIS, starts) : lease;
     }

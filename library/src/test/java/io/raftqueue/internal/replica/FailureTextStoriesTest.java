@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** One nack gives several messages the same text: it stands in the log once and is found for each of them. */
+/** One nack gives several messages the same error text, which is stored once and can be read for each of them. */
 class FailureTextStoriesTest {
     private final NodeStory story = new NodeStory(3);
 

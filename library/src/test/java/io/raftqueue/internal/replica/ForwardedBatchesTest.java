@@ -22,7 +22,7 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What a leader does with the batches of members: each once, in its order. */
+/** The leader appends each forwarded batch exactly once, in the sender's order. */
 class ForwardedBatchesTest {
     private static final UUID A = new UUID(0, 1);
     private static final UUID B = new UUID(0, 2);
@@ -34,7 +34,7 @@ class ForwardedBatchesTest {
         members(A, B);
     }
 
-    /** The only one with a vote. */
+    /** Starts a node as the only voter. */
     private ReplicaCore leader() {
         ReplicaCore started = node.start(new Begin.Bootstrap());
         node.pass(started, 2_000);
@@ -69,7 +69,7 @@ class ForwardedBatchesTest {
 
     private List<CommandBatch> entries() {
         node.endOfBatch(core);
-        node.endOfBatch(core); // what waited was proposed at the end of the first
+        node.endOfBatch(core); // queued batches were proposed at the end of the first call
         return LongStream.rangeClosed(core.log.firstIndex(), core.log.lastIndex())
                 .mapToObj(core.log::entry)
                 .filter(entry -> !entry.internal())
@@ -140,12 +140,12 @@ class ForwardedBatchesTest {
             comes(A, 1, 1);
             comes(A, 1, 2);
         }
-        comes(B, 1, 1); // behind those that wait
+        comes(B, 1, 1); // queued behind the waiting batches
         assertThat(core.forwarded.lackingRoom()).isPositive();
         assertThat(appended()).containsExactly("A1:1", "A1:2", "B1:1");
     }
 
-    /** What stores nothing would wait behind it, and takes make room. */
+    /** Otherwise commands that store nothing would be blocked behind it, including the takes that free space. */
     @Test
     void aBatchWithoutRoomIsAppendedWithoutItsMessages() {
         var message = new MessageBody(new byte[256 << 10], "", Map.of(), 0, null);
@@ -191,7 +191,7 @@ class ForwardedBatchesTest {
     void aNewStartOfAMemberCountsAnewAndAnOlderEpochIsForTheStateToRefuse() {
         comes(A, 1, 1);
         comes(A, 2, 1);
-        comes(A, 1, 2); // perhaps of a directory that was put back: its member waits to learn that its epoch is old
+        comes(A, 1, 2); // possibly from a restored directory, whose member must learn that its epoch is stale
         core.forwarded.forget(A, 1);
         comes(A, 2, 1);
         comes(A, 2, 2);
@@ -202,7 +202,7 @@ class ForwardedBatchesTest {
     void whoDoesNotLeadTakesNothingAndALeaderForgetsItsLastTerm() {
         comes(A, 1, 1);
         core.forwarded.termChanged();
-        comes(A, 1, 1); // perhaps lost with that term: the state decides
+        comes(A, 1, 1); // possibly lost with that term, so the state machine decides
         assertThat(appended()).containsExactly("A1:1", "A1:1");
         core.consensus.restart(node.now);
         comes(A, 1, 2);
@@ -230,7 +230,7 @@ class ForwardedBatchesTest {
         core.consensus.transferLeadership(B, node.now);
         comes(A, 1, 1);
         assertThat(appended()).isEmpty();
-        for (int i = 0; i < 100; i++) { // it gives up; in one step, it would have stood still
+        for (int i = 0; i < 100; i++) { // the transfer times out; a single large step would count as a stall
             node.now += 100 * LoneCore.MILLI;
             core.consensus.flush(core.sampleClocks().nanos());
         }

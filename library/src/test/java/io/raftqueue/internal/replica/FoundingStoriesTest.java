@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A cluster is founded once, whatever its first members lose. */
+/** A cluster is bootstrapped only once, even if its initial members lose their data. */
 class FoundingStoriesTest {
     /**
-     * The cluster grew since, so that it goes on without all of its founders. They lose their directories, and are started with
-     * the same lines, in which nobody else is.
+     * The cluster has grown enough to survive without its initial members. They lose their directories and restart with
+     * their original command lines, which list no other members.
      */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
@@ -29,7 +29,7 @@ class FoundingStoriesTest {
         allComeTogether(story);
     }
 
-    /** After a power cut of all, the first one listened long before the others came. */
+    /** After a cluster-wide power cut, the first node starts well before the others. */
     @Test
     void foundersWithoutTheirDataWaitForThoseWhoStartSoonAfterThem() {
         NodeStory story = grown(3);
@@ -58,7 +58,7 @@ class FoundingStoriesTest {
         allComeTogether(story);
     }
 
-    /** The calls of the older cluster come in time, its answers do not. */
+    /** The older cluster's requests arrive in time, but its responses do not. */
     @Test
     void aFounderThatIsCalledWaitsForTheAnswerToItsQuestion() {
         NodeStory story = grown(1);
@@ -88,7 +88,7 @@ class FoundingStoriesTest {
         assertThat(send).isNotDone();
     }
 
-    /** A cluster with more members than founded it, and a message. */
+    /** Returns a cluster that has grown beyond its initial members and holds one message. */
     private static NodeStory grown(int founders) {
         NodeStory story = new NodeStory(founders);
         int all = 2 * founders + 1;
@@ -112,7 +112,7 @@ class FoundingStoriesTest {
         assertThat(story.nodes.verdicts).isEmpty();
     }
 
-    /** Two nodes begin a cluster with the same third one, which can be in one of them only. */
+    /** Two nodes bootstrap with the same third node, which can belong to only one cluster. */
     @Test
     void whoseMembersLineDiffersIsToldWhereTheOthersAre() {
         NodeStory story = new NodeStory(1);

@@ -89,7 +89,7 @@ class FullQueuesTest {
         var queues = new FullQueues();
         queues.look(waits, List.of(figures(2, 7)), 0);
         queues.look(ready, List.of(figures(2, 8)), 0);
-        assertThat(lines.told()).as("refused before it had caught up").isEmpty();
+        assertThat(lines.told()).as("rejected before the node had caught up").isEmpty();
 
         long refused = 8;
         for (int second = 0; second < 60; second++) {

@@ -1,13 +1,13 @@
 package io.raftqueue.internal.replica;
 
-/** What a {@link NodeSchedule} may go through; a campaign counts the schedules that did. */
+/** An event that a {@link NodeSchedule} may cover. A campaign counts the schedules that covered each one. */
 enum Happening {
     TAIL_AT_ELECTION("uncommitted tail at an election"),
     MEMBERSHIP_CHANGE("membership change committed"),
     SNAPSHOT_INSTALL("snapshot install"),
     KILL("kill -9"),
     POWER_CUT("power cut"),
-    POWER_CUT_IN_A_WRITE("power cut amid disk work"),
+    POWER_CUT_IN_A_WRITE("power cut during disk I/O"),
     DISK_ERROR("disk error"),
     WIPED("wiped directory"),
     PARTITION("full partition"),
@@ -18,10 +18,10 @@ enum Happening {
     TRANSFER("leadership transfer"),
     SNAPSHOT("snapshot"),
     JOINED("newcomer"),
-    REMOVAL("removal asked"),
+    REMOVAL("removal requested"),
     DETHRONED("leaders cut off in a row"),
-    THIN_MAJORITY("power cut in a thin majority"),
-    LATE("message of long ago"),
+    THIN_MAJORITY("power cut in a bare majority"),
+    LATE("long-delayed message"),
     CANCELLED("cancelled call"),
     EXPIRED("expired call");
 

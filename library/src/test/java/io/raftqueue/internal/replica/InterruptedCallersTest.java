@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who starts or closes a node may be interrupted: a file that he used himself would be closed by that. */
+/** The thread that starts or closes a node may be interrupted, which would close any file channel that it is using. */
 @Timeout(180)
 class InterruptedCallersTest {
     private static final int ROUNDS = 15;
@@ -25,7 +25,7 @@ class InterruptedCallersTest {
         return RaftNode.builder().id("n").standalone().directory(directory).start();
     }
 
-    /** Runs it on a thread that is interrupted at some moment of it. */
+    /** Runs the work on a new thread and interrupts that thread after the given delay. */
     private static void interrupted(Runnable work, int afterMicros) throws InterruptedException {
         Thread caller = new Thread(work, "caller");
         caller.start();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who comes in, and who does not: on real nodes over loopback. */
+/** Tests accepted and rejected joins on real nodes over loopback. */
 @Timeout(180)
 @Tag("slow")
 class JoiningStoriesTest {
@@ -96,7 +96,7 @@ class JoiningStoriesTest {
         }
     }
 
-    /** Nobody is taken into a cluster by a wrong address, and nobody waits without being told why. */
+    /** A wrong address never pulls a node into a cluster, and a waiting node reports why it waits. */
     @Test
     void aFixedMembershipWithOthersAtItsAddressesSaysWhoTheyAre() throws Exception {
         try (var cluster = new ClusterFixture(directory, 3)) {
@@ -121,7 +121,7 @@ class JoiningStoriesTest {
         }
     }
 
-    /** It would be passed on to the leader, and to whoever answers there, and fit into no message. */
+    /** The address would be forwarded to the leader and then to the target, and would not fit in any message. */
     @Test
     void anAddressWithoutEndIsRefusedAndHarmsNobody() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {

@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Backups were put back, and a member that survived starts later. Only it has what was acknowledged since the backups. */
+/**
+ * Backups were restored and a surviving member starts later. Only the survivor has the writes acknowledged since the
+ * backups.
+ */
 class LateSurvivorStoriesTest {
-    /** The others no longer have the entries that it would contradict: they send a snapshot. */
+    /** The others have compacted the entries that would conflict with the survivor's, so they send a snapshot. */
     @Test
     void aSnapshotTakesNothingFromIt() {
         int sentSince = 20;
@@ -46,7 +49,7 @@ class LateSurvivorStoriesTest {
         assertThat(story.nodes.stops).singleElement().asString().contains("restored from older copies");
     }
 
-    /** What happened anew has the same terms as what it replaced: the clocks of the machines cannot tell the two apart. */
+    /** The new history reuses the terms of the old one, and the wall clocks cannot distinguish the two. */
     @Test
     void itIsNotMistakenForOneOfThemWhenClocksAreBehind() {
         NodeStory story = new NodeStory(3);

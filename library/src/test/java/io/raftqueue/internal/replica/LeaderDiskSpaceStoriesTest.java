@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Full disks under a living cluster: who leads must have room. */
+/** Tests full disks in a running cluster: the leader must have free space. */
 class LeaderDiskSpaceStoriesTest {
     private static final int BIG = 100 << 10;
 
@@ -75,7 +75,7 @@ class LeaderDiskSpaceStoriesTest {
         return (Result.Taken) story.answered(story.submit(at, new Command.Take(NodeStory.QUEUE, 1), 20));
     }
 
-    /** What was taken makes room soon where there is little, but not before its taker has read it. */
+    /** A nearly full disk reclaims taken messages quickly, but not before the caller has read them. */
     @Test
     void aSlowReaderFindsWhatItTookOnAFullDisk() {
         SimulatedMember leader = story.leader();
@@ -91,7 +91,7 @@ class LeaderDiskSpaceStoriesTest {
         assertThat(leader.core.log.body(read.bodyQueue(), read.firstBody())).isNull();
     }
 
-    /** It may hear that it took it only by a snapshot, and the body has to come with that. */
+    /** The member may learn of its take only from a snapshot, which must then include the body. */
     @Test
     void whatAMemberTookThatIsCutOffStaysForAWhileOnAFullDisk() {
         SimulatedMember leader = story.leader();

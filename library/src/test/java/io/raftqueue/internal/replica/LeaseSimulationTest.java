@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * Seeded lives of whole nodes as in {@link NodeSimulationTest}, with workers that lease messages and die with them:
- * {@code -Dsimulation.lease.schedules=} says how many, {@code -Dsimulation.seed=} where to begin.
+ * Runs seeded whole-node schedules like {@link NodeSimulationTest}, with workers that lease messages and may die
+ * holding them. {@code -Dsimulation.lease.schedules=} sets the number of schedules and {@code -Dsimulation.seed=} the
+ * first seed.
  */
 class LeaseSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.lease.schedules", 60);

@@ -20,51 +20,55 @@ import java.util.concurrent.CompletionException;
 import java.util.function.LongPredicate;
 
 /**
- * Callers who send messages of all sizes to queues that come and go, take several at once, and hand some back. They know
- * what must still be there: what was stored, was not taken, and was sent after the last purge or deletion of its queue. What
- * came out may not come again, and what was refused may never come.
+ * Simulated clients that send messages of all sizes to short-lived queues, take them in batches and return some. They
+ * track which messages must still exist: those that were stored, not taken, and sent after the last purge or deletion
+ * of their queue. A taken message must not be delivered again, and a rejected one must never be delivered.
  */
 final class LoadClients {
-    /** @param number the message says it as the time of its sending, so that also an empty one can be known */
+    /**
+     * @param number carried as the message's send time, so that even an empty message can be identified
+     */
     private record Sent(long number, int bytes, long called) {}
 
-    /** @param messages that are sent, or handed back */
+    /**
+     * @param messages the messages being sent or returned
+     */
     private record Call(
             SimulatedMember at, Command command, List<Sent> messages, long called, CompletableFuture<Result> result) {}
 
     private static final class Queue {
-        /** By number: acknowledged, and neither taken nor cleared away since. */
+        /** Acknowledged messages that have not been taken or purged, by number. */
         final Map<Long, Sent> stored = new TreeMap<>();
 
         long clearedAt;
         long unknownTakes;
     }
 
-    /** What was known when copies of the disks were begun. */
+    /** The expected state when the disk backups were started. */
     private record Known(Map<String, Set<Long>> stored, Set<Long> taken) {}
 
-    /** So long may a caller need until it reads what it took. */
+    /** How long after a snapshot install a taken body may be missing. */
     private static final long SNAPSHOT_CAME_NANOS = 5_000 * SimulatedNodes.MILLI;
 
     private final SimulatedNodes nodes;
     private final long patienceNanos;
     private final List<Call> calls = new ArrayList<>();
     private final Map<String, Queue> queues = new TreeMap<>();
-    /** The place of each message in its queue. */
+    /** The ID of each message in its queue. */
     private final Map<Long, Long> ids = new HashMap<>();
 
     private final Set<Long> taken = new HashSet<>();
     private final Set<Long> refused = new HashSet<>();
-    /** Handed back: they may come out once more. */
+    /** Returned messages, which may be delivered once more. */
     private final Set<Long> handedBack = new HashSet<>();
 
     private Known known = new Known(Map.of(), Set.of());
     private long order;
 
-    /** The share of what was taken that is handed back. */
+    /** The fraction of taken messages that are returned. */
     double returns;
 
-    /** True is what the checks must notice. */
+    /** Set by a mutant that the checkers must detect. */
     boolean keepsWhatItPutsBack;
 
     long offeredBytes;
@@ -83,7 +87,7 @@ final class LoadClients {
         return calls.size();
     }
 
-    /** Of sends that are not answered. */
+    /** Returns the size of the sends in flight. */
     long waitingBytes() {
         return calls.stream()
                 .flatMap(c -> c.messages().stream())
@@ -121,7 +125,7 @@ final class LoadClients {
         at.submit(command, result, patienceNanos);
     }
 
-    /** Notes the answers that came. */
+    /** Processes the calls that have completed. */
     void settle() {
         for (int i = 0; i < calls.size(); ) {
             Call c = calls.get(i);
@@ -148,7 +152,7 @@ final class LoadClients {
     private void answered(Call c, Result result) {
         if (result instanceof Result.Sent sent) {
             if (sent.count() != c.messages().size()) {
-                nodes.wrong("answer: " + c.command() + " got that of another call, " + sent);
+                nodes.wrong("answer: " + c.command() + " got the result of another call, " + sent);
                 return;
             }
             for (int i = 0; i < sent.count(); i++) {
@@ -176,7 +180,7 @@ final class LoadClients {
         }
     }
 
-    /** Wherever it is seen, a message has one place. */
+    /** Checks that a message has the same ID wherever it is observed. */
     private void at(long number, long id) {
         Long before = ids.putIfAbsent(number, id);
         if (before != null && before != id) {
@@ -191,7 +195,8 @@ final class LoadClients {
             byte[] stored = c.at().isOff() ? null : c.at().core.log.body(run.bodyQueue(), run.firstBody() + i);
             if (stored == null) {
                 if (c.at().isOff() || nodes.now - c.at().installedAt < SNAPSHOT_CAME_NANOS) {
-                    queue(c.command()).unknownTakes++; // the power went, or a snapshot came, before the body was read
+                    queue(c.command())
+                            .unknownTakes++; // a power cut or snapshot install happened before the body was read
                     continue;
                 }
                 nodes.wrong("body: message " + (run.firstId() + i) + " of "
@@ -223,8 +228,8 @@ final class LoadClients {
             nodes.wrong("twice: message " + id + " of " + c.command().queue());
         }
         if (refused.contains(number)) {
-            nodes.wrong("not applied: so it was told to the sender of message " + id + " of "
-                    + c.command().queue() + ", and it came out");
+            nodes.wrong("not applied: reported to the sender of message " + id + " of "
+                    + c.command().queue() + ", but it was delivered");
         }
     }
 
@@ -248,13 +253,14 @@ final class LoadClients {
         if (command instanceof Command.Take take) {
             queue(command).unknownTakes += take.max();
         } else if (command instanceof Command.PutBack back) {
-            queue(command).unknownTakes += back.bodies(); // who handed them back may be the last who had them
+            queue(command).unknownTakes +=
+                    back.bodies(); // the client that returned them may be the last to have held them
         } else if (command instanceof Command.Purge || command instanceof Command.DeleteQueue) {
-            queue(command).clearedAt = Long.MAX_VALUE; // perhaps it comes to pass later
+            queue(command).clearedAt = Long.MAX_VALUE; // it may still be applied later
         }
     }
 
-    /** Its callers are gone, and whether it did what they asked for nobody knows. */
+    /** Marks the outcome of all calls on a failed member as unknown. */
     void unanswered(SimulatedMember gone) {
         settle();
         calls.removeIf(c -> {
@@ -265,7 +271,7 @@ final class LoadClients {
         });
     }
 
-    /** A removed member serves nobody: its callers learn nothing. */
+    /** Abandons the calls on removed members, which never respond. */
     void giveUpCallsElsewhere(List<SimulatedMember> askable) {
         calls.stream()
                 .map(Call::at)
@@ -274,39 +280,41 @@ final class LoadClients {
                 .forEach(this::unanswered);
     }
 
-    /** Copies of the disks are taken from now on. */
+    /** Records the expected state before the disks are backed up. */
     void copied() {
         Map<String, Set<Long>> stored = new TreeMap<>();
         queues.forEach((name, queue) -> stored.put(name, Set.copyOf(queue.stored.keySet())));
         known = new Known(stored, Set.copyOf(taken));
     }
 
-    /** The copies are put back: what was stored since may be gone, and what was taken since may come again. */
+    /** Rolls back to the backup: messages stored since may be gone, and messages taken since may be redelivered. */
     void restored() {
         queues.forEach(
                 (name, queue) -> queue.stored.keySet().retainAll(known.stored().getOrDefault(name, Set.of())));
         taken.retainAll(known.taken());
     }
 
-    /** The queues are empty: what was stored and not taken or cleared away is lost. */
+    /** Checks, once the queues are empty, that every stored message was taken or purged. */
     void requireNothingLost() {
         queues.forEach((name, queue) -> {
             long missing = queue.stored.values().stream()
                     .filter(sent -> sent.called() > queue.clearedAt)
                     .count();
             if (missing > queue.unknownTakes) {
-                nodes.wrong("lost: " + missing + " messages of " + name + " were stored and never came out, "
-                        + queue.unknownTakes + " may have been taken by callers who do not know");
+                nodes.wrong("lost: " + missing + " messages of " + name + " were stored and never delivered, "
+                        + queue.unknownTakes + " may have been taken by calls with an unknown outcome");
             }
         });
     }
 
-    /** @param isCommitted whether the log has the message of that number */
+    /**
+     * @param isCommitted tests whether the log contains the message with a given number
+     */
     void requireCommitted(LongPredicate isCommitted) {
         queues.forEach((name, queue) -> queue.stored.keySet().forEach(number -> {
             if (!isCommitted.test(number)) {
                 nodes.wrong("lost: message " + ids.get(number) + " of " + name
-                        + " is stored, as its sender was told, and no member committed it");
+                        + " was reported as stored, but no member committed it");
             }
         }));
     }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What an idle member still holds, against what still waits in its queues. The bounds are in units of a segment, the
- * smallest piece of disk that is given back.
+ * The resources that an idle member holds, compared with the backlog in its queues. The bounds are in segments, the
+ * smallest unit of disk space that is reclaimed.
  */
 record LoadFigures(
         String member,
@@ -20,14 +20,16 @@ record LoadFigures(
         long index,
         int calls,
         long segment) {
-    /** Written now, ready ahead, the reserve, what readers may still need, and the log kept for members that lag a little. */
+    /**
+     * Covers the active segment, preallocation, the reserve, unread bodies and the log retained for lagging members.
+     */
     private static final int SEGMENTS = 8;
-    /** Three quarters of a file must be dead before its living messages are copied. */
+    /** A file is compacted only when three quarters of it are garbage. */
     private static final int DISK_PER_WAITING_BYTE = 4;
 
     private static final int FILES = 24;
     private static final int STATE = 64 << 10;
-    /** Memory for where the waiting messages are. */
+    /** The memory allowance for the message index. */
     private static final int INDEX = 64 << 10;
 
     static LoadFigures of(SimulatedMember m) {
@@ -47,9 +49,9 @@ record LoadFigures(
     }
 
     /**
-     * The bounds that it breaks.
+     * Returns the bounds that are exceeded.
      *
-     * @param last entry of the log, where that is larger than a segment: it is never without one
+     * @param last the size of the last log entry, which is always retained, if it is larger than a segment
      */
     List<String> excesses(long last) {
         List<String> found = new ArrayList<>();
@@ -79,7 +81,7 @@ record LoadFigures(
     private String excess(String what, long figure, long bound) {
         return String.format(
                 Locale.ROOT,
-                "resources: %s is idle and has %d %s, at most %d are due for %d waiting messages of %d bytes",
+                "resources: %s is idle and has %d %s, the limit is %d for %d waiting messages of %d bytes",
                 member,
                 figure,
                 what,

@@ -11,9 +11,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * A cluster at work, given by its seed: messages from nothing to the limit, queues that come and go, links with a rate and
- * a length, disks that take time and sometimes hang. Nobody fails in it, so nothing may: what the links can carry is
- * stored in time, no leader is replaced, and once all is still, little is left but what waits.
+ * A seeded load simulation: messages from empty to the maximum size, short-lived queues, links with limited bandwidth
+ * and latency, and slow disks that sometimes hang. No faults are injected, so nothing may fail: any load that the links
+ * can carry is stored in time, the leader never changes, and an idle cluster holds little more than its backlog.
  */
 final class LoadSchedule {
     private static final int STEP_MILLIS = 5;
@@ -21,36 +21,36 @@ final class LoadSchedule {
     private static final int LARGEST = 1 << 20;
     private static final int MOST_BYTES = 24 << 20;
     private static final int MOST_WAITING_BYTES = 8 << 20;
-    /** To the leader, and from it to each of the others. */
+    /** A message travels to the leader, and from there to each follower. */
     private static final int BYTES_PER_STORED = 3;
 
     private static final int PATIENCE_MILLIS = 30_000;
     private static final int HANGS_MILLIS = 3_000;
 
-    /** What is special about it. */
+    /** The workload. */
     public enum Kind {
-        /** Messages of all sizes, in queues that come and go. */
+        /** Messages of all sizes in short-lived queues. */
         MIXED,
-        /** Large documents that are taken at once, and a note about each that waits. */
+        /** Large documents that are taken immediately, each with a small note that stays queued. */
         NOTES,
-        /** More is offered than the links carry: that is slow, and nothing else. */
+        /** The offered load exceeds the bandwidth, which may only increase latency. */
         SATURATED,
-        /** One batch as large as may be. */
+        /** One batch of the maximum size. */
         LARGE_BATCH,
-        /** The leader's disk stands still for seconds again and again; those of the others do not. */
+        /** Only the leader's disk stalls, repeatedly and for seconds. */
         HANGING_DISK,
-        /** A follower is away for some seconds, and a backlog waits. */
+        /** A follower is down for a few seconds while there is a backlog. */
         ABSENCE
     }
 
     /**
-     * What it is like.
+     * The parameters of a schedule.
      *
-     * @param bytesPerSecond of each member's port
-     * @param share of what the leader's port can carry that is offered
-     * @param largest message, in bytes
-     * @param queues that there are names for
-     * @param taken share of the sends that a take follows
+     * @param bytesPerSecond the bandwidth of each member
+     * @param share the offered load as a fraction of the leader's bandwidth
+     * @param maxMessageBytes the maximum message size
+     * @param queues the number of distinct queue names
+     * @param takeRatio the fraction of sends that are followed by a take
      */
     record Scene(
             Kind kind,
@@ -63,7 +63,10 @@ final class LoadSchedule {
             int queues,
             double taken) {
         static Scene draw(Kind kind, RandomGenerator random) {
-            if (kind == Kind.HANGING_DISK) { // less than a segment while it hangs: a new one needs the disk
+            if (kind
+                    == Kind
+                            .HANGING_DISK) { // write less than a segment during the stall, because creating a segment
+                                             // blocks on the disk
                 return new Scene(kind, 12_500_000L, random.nextInt(100), 100, 0, 0.02, 1 << 12, 4, 0.5);
             }
             boolean documents = kind == Kind.NOTES || kind == Kind.SATURATED || kind == Kind.ABSENCE;
@@ -106,7 +109,7 @@ final class LoadSchedule {
         clients = new LoadClients(nodes, PATIENCE_MILLIS);
     }
 
-    /** What was found wrong; nothing if all went well. */
+    /** Runs the schedule and returns the violations, if any. */
     List<String> run() {
         nodes.found(3);
         passes(5_000, 50);
@@ -155,13 +158,13 @@ final class LoadSchedule {
         return "queue" + random.nextInt(scene.queues);
     }
 
-    /** Each size class as likely as the others. */
+    /** Returns a random size, with each size class equally likely. */
     private int size() {
         int most = random.nextInt(scene.largest) + 1;
         return random.nextInt(Math.min(most, 1 << random.nextInt(21)) + 1);
     }
 
-    /** The leader's port carries each message to each of the others. */
+    /** Offers the load. The leader's link carries each message once per follower. */
     private void work() {
         double perStep = scene.share * scene.bytesPerSecond / 2 * STEP_MILLIS / 1_000;
         double due = 0;
@@ -176,7 +179,7 @@ final class LoadSchedule {
         }
     }
 
-    /** What was missed is brought, and not all that waits. */
+    /** Checks that a restarted follower receives only what it missed, not the whole backlog. */
     private void absence() {
         SimulatedMember leader = nodes.serving();
         SimulatedMember away = nodes.members.get((leader.slot + 1) % nodes.members.size());
@@ -197,7 +200,7 @@ final class LoadSchedule {
         long due = 2 * missed + (2 << 20);
         if (sent > due) {
             nodes.wrong("resources: " + away.name + " missed " + missed + " bytes and was sent " + sent + ", at most "
-                    + due + " are due");
+                    + due + " are allowed");
         }
     }
 
@@ -232,15 +235,16 @@ final class LoadSchedule {
         }
         if (clients.waiting() + clients.failed > 0) {
             nodes.wrong("not stored: " + clients.failed + " calls failed and " + clients.waiting()
-                    + " have no answer, though the links can carry them; the first: " + clients.firstFailure);
+                    + " have no response, although the links can carry them; first failure: " + clients.firstFailure);
         }
         long sent = nodes.network.sentBytes();
-        // What is oldest goes again when no answer comes for long: once, for a batch that takes seconds.
+        // The oldest batch is resent after a long wait for a response, which happens once for a batch that takes
+        // seconds.
         long again = scene.kind == Kind.LARGE_BATCH ? 16 << 20 : 1 << 20;
         long due = BYTES_PER_STORED * clients.offeredBytes + 1_000L * clients.answered + again;
         if (sent > due) {
             nodes.wrong("resources: members sent " + sent + " bytes for calls with " + clients.offeredBytes
-                    + ", at most " + due + " are due");
+                    + ", at most " + due + " are allowed");
         }
         requireNoElection();
     }
@@ -248,7 +252,7 @@ final class LoadSchedule {
     private void requireNoElection() {
         SimulatedMember leader = nodes.serving();
         if (leader == null || leader.core.consensus.term() != term) {
-            nodes.wrong("election: all are up and answer, and term " + term + " ended; now there "
+            nodes.wrong("election: all members are up and responding, but term " + term + " ended; now there "
                     + (leader == null ? "is no leader" : "is term " + leader.core.consensus.term()));
         }
     }
@@ -273,7 +277,7 @@ final class LoadSchedule {
         nodes.wrong(NodeSchedule.STUCK + "the queues cannot be emptied");
     }
 
-    /** Long enough for what is due to be given back. */
+    /** Idles long enough for space to be reclaimed, then checks the resource bounds. */
     private void rest(String when) {
         passes(30_000, 50);
         long[] written =

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Seeded clusters at work that nothing befalls: see {@link LoadSchedule}. {@code -Dsimulation.load.schedules=} says how
- * many of each kind, {@code -Dsimulation.seed=} where to begin. Each takes a second or more.
+ * Runs seeded load simulations without faults: see {@link LoadSchedule}. {@code -Dsimulation.load.schedules=} sets the
+ * number of schedules of each kind and {@code -Dsimulation.seed=} the first seed. Each takes a second or more.
  */
 @Tag("campaign")
 class LoadSimulationTest {
@@ -33,7 +33,7 @@ class LoadSimulationTest {
     private static String told(LoadSchedule s) {
         return String.format(
                 Locale.ROOT,
-                "seed %d: %s, %d calls answered, %.1f MB offered, %.1f MB sent by members, who hold %s",
+                "seed %d: %s, %d calls completed, %.1f MB offered, %.1f MB sent by members, who hold %s",
                 s.seed,
                 s.scene,
                 s.clients.answered,

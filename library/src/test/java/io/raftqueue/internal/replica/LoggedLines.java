@@ -8,7 +8,7 @@ import ch.qos.logback.core.read.ListAppender;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** What a class logs while this is open, instead of on the console. */
+/** Captures a logger's output, instead of printing it, until closed. */
 public final class LoggedLines implements AutoCloseable {
     private final Logger logger;
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -17,7 +17,7 @@ public final class LoggedLines implements AutoCloseable {
         this(of.getName());
     }
 
-    /** Of the logger with this name. */
+    /** Captures the logger with this name. */
     public LoggedLines(String name) {
         logger = (Logger) LoggerFactory.getLogger(name);
         lines.start();
@@ -26,10 +26,10 @@ public final class LoggedLines implements AutoCloseable {
         logger.addAppender(lines);
     }
 
-    /** The lines since the last call, each with its level. */
+    /** Returns the lines logged since the last call, each prefixed with its level. */
     public List<String> told() {
         List<ILoggingEvent> told;
-        synchronized (lines) { // as the appender does, while other threads log
+        synchronized (lines) { // the appender uses the same lock, and other threads may be logging
             told = List.copyOf(lines.list);
             lines.list.clear();
         }
@@ -38,7 +38,7 @@ public final class LoggedLines implements AutoCloseable {
                 .toList();
     }
 
-    /** The exceptions of the lines that {@link #told} has not returned yet. */
+    /** Returns the exceptions of the lines that {@link #drain} has not returned yet. */
     public List<Throwable> causes() {
         List<ILoggingEvent> now;
         synchronized (lines) {

@@ -26,7 +26,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** One member in one thread, with a disk of its own and nobody around: what others say to it is said by the test. */
+/** A single-threaded member with its own simulated disk and no peers. The test supplies all incoming messages. */
 public final class LoneCore {
     static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     public static final UUID CLUSTER = new UUID(0xC1, 1);
@@ -35,12 +35,12 @@ public final class LoneCore {
 
     SimulatedDisk disk = new SimulatedDisk();
     final List<PeerMessage> said = new ArrayList<>();
-    /** To whom each was said. */
+    /** The recipient of each sent message. */
     final List<UUID> targets = new ArrayList<>();
 
     private final Queue<Runnable> forRaftThread = new ArrayDeque<>();
     private final Queue<Runnable> diskWork = new ArrayDeque<>();
-    /** What all others can read. */
+    /** The format level that all peers support. */
     int formatLevel = CommandCodec.LEVEL;
 
     int segmentBytes = 4096;
@@ -48,7 +48,7 @@ public final class LoneCore {
     long now = 1;
     long membersChanged;
 
-    /** A node with nobody around. */
+    /** Starts a node without peers. */
     ReplicaCore start(Begin begin) {
         ReplicaCore core = new ReplicaCore(environment(begin));
         core.start();
@@ -119,7 +119,7 @@ public final class LoneCore {
         endOfBatch(core);
     }
 
-    /** The disk comes to what waits for it, and the raft thread to what comes of that. */
+    /** Runs the pending disk tasks and the Raft thread tasks that they produce. */
     void disk() {
         while (!diskWork.isEmpty() || !forRaftThread.isEmpty()) {
             (diskWork.isEmpty() ? forRaftThread : diskWork).remove().run();
@@ -134,19 +134,19 @@ public final class LoneCore {
         }
     }
 
-    /** The leader, and this node as a learner or not at all. */
+    /** Returns a configuration entry with the leader and, optionally, this node as a learner. */
     public static Entry configuration(long index, boolean withSelf) {
         return withSelf
                 ? configuration(index, new Member("node02", SELF, "app2:3001", "", false))
                 : configuration(index);
     }
 
-    /** The leader, and this node with a vote. */
+    /** Returns a configuration entry with the leader and this node as voters. */
     public static Entry voters(long index) {
         return configuration(index, new Member("node02", SELF, "app2:3001", "", true));
     }
 
-    /** The leader, this node and one more, with votes. */
+    /** Returns a configuration entry with the leader, this node and a third node as voters. */
     static Entry threeVoters(long index) {
         return configuration(
                 index,

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member whose disk was replaced: on real nodes over loopback. */
+/** Tests members whose disk was replaced, on real nodes over loopback. */
 @Tag("campaign")
 @Timeout(180)
 class LostDirectoryStoriesTest {
@@ -45,10 +45,10 @@ class LostDirectoryStoriesTest {
             }
             cluster.kill(2);
             wipe(cluster.directory(2));
-            cluster.start(2); // the same line again
+            cluster.start(2); // with the same configuration
             awaitVoters(cluster.node(2), 3);
             cluster.node(2).awaitReady(PATIENCE);
-            // Now it holds everything, so another may go.
+            // It has caught up, so another member can fail.
             cluster.kill(1);
             cluster.awaitLeader();
             for (int i = 0; i < 200; i++) {
@@ -58,7 +58,7 @@ class LostDirectoryStoriesTest {
         }
     }
 
-    /** Its start line still has the first members' names, and their addresses belong to their successors. */
+    /** The node's configuration still names the initial members, whose addresses now belong to their successors. */
     @Test
     void aLostDirectoryIsReplacedAfterTheOtherMembersWereReplacedToo() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
@@ -68,7 +68,7 @@ class LostDirectoryStoriesTest {
                 cluster.kill(1);
                 wipe(cluster.directory(1));
                 second.awaitReady(PATIENCE);
-                RaftNode anew = cluster.start(1); // the same line again
+                RaftNode anew = cluster.start(1); // with the same configuration
                 anew.awaitReady(PATIENCE);
                 awaitVoters(third, 3);
                 assertThat(cluster.queue(1).poll()).isEqualTo("kept");
@@ -76,7 +76,7 @@ class LostDirectoryStoriesTest {
         }
     }
 
-    /** Removes a member for good, and adds another one at its address. */
+    /** Removes a member permanently and adds another one at its address. */
     private RaftNode replace(ClusterFixture cluster, int node) throws Exception {
         cluster.node(1).remove(ClusterFixture.id(node), false, PATIENCE).join();
         cluster.stop(node);
@@ -108,7 +108,7 @@ class LostDirectoryStoriesTest {
         }
     }
 
-    /** Repeated: whatever the disk work of a node that just began is at, it has ended when its data is put aside. */
+    /** Repeated to cover a race: the new node's disk tasks must finish before its data is moved aside. */
     @RepeatedTest(4)
     void anEmptyBootstrapNodeThatItsClusterKnowsStopsAndItsDirectoryCanBeUsed() throws Exception {
         try (var cluster = new ClusterFixture(directory, 3)) {
@@ -152,7 +152,7 @@ class LostDirectoryStoriesTest {
         }
     }
 
-    /** Nobody is told that a message is stored by a node that began anew by mistake, and then gives that up. */
+    /** A node that bootstrapped by mistake must not acknowledge a message that it will later discard. */
     @Test
     void whatIsSentToAnEmptyBootstrapNodeThatItsClusterKnowsIsNotAcknowledged() throws Exception {
         try (var cluster = new ClusterFixture(directory, 3)) {
@@ -169,8 +169,8 @@ class LostDirectoryStoriesTest {
     }
 
     /**
-     * A majority of the directories is lost, and everybody is started as ever: the two that are empty become a new cluster,
-     * until the third, which has the messages, is up too.
+     * A majority loses its directories and all nodes restart as usual. The two empty nodes form a new cluster until the
+     * third, which has the messages, is up too.
      */
     @Test
     void aClusterThatBeganByMistakeEndsHoweverManyJoinedIt() throws Exception {
@@ -202,7 +202,7 @@ class LostDirectoryStoriesTest {
         }
     }
 
-    /** It was started twice before an old member came, and still has stored nothing. */
+    /** The node was started twice before an old member came up, and has still stored nothing. */
     @Test
     void aClusterThatBeganByMistakeEndsAlsoAfterARestart() throws Exception {
         try (var cluster = new ClusterFixture(directory, 3)) {

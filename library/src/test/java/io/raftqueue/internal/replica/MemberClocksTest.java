@@ -15,7 +15,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** node01 sends messages by its clock, and node02 reads them by its own. */
+/** node01 timestamps messages with its clock, and node02 compares the timestamps with its own. */
 class MemberClocksTest {
     private static final long WALL_MILLIS = 1_700_000_000_000L;
 
@@ -38,7 +38,7 @@ class MemberClocksTest {
         return node.now / LoneCore.MILLI;
     }
 
-    /** A message a second. It waited so long for the leader, and was so long in its log. */
+    /** Delivers one message per second, each delayed by waiting for the leader and then in the leader's log. */
     private void sends(int seconds, long aheadMillis, long waitMillis, long lateMillis) {
         for (int i = 0; i < seconds; i++) {
             node.pass(core, 1_000);
@@ -71,7 +71,7 @@ class MemberClocksTest {
                 .contains("the clock of node01 is 12 s behind that of node02");
     }
 
-    /** As after an election, and on a node that comes back. */
+    /** Such delays occur after an election and on a node that is catching up. */
     @Test
     void messagesThatWaitedAndOldOnesAreNoWrongClock() {
         sends(30, 0, 3, 0);
@@ -81,7 +81,7 @@ class MemberClocksTest {
         assertThat(lines.told()).isEmpty();
     }
 
-    /** The monotonic clock stands still while a machine sleeps, and the others were quiet before and afterwards. */
+    /** The monotonic clock stops while a machine sleeps, and the other members sent nothing around that time. */
     @Test
     void aMachineThatSleptHasNoWrongClock() {
         sends(30, 0, 3, 0);
@@ -93,7 +93,9 @@ class MemberClocksTest {
         assertThat(lines.told()).isEmpty();
     }
 
-    /** Its own clock is set while nobody sends: only the next messages of the other one show whether it is right now. */
+    /**
+     * The local clock is set while no messages arrive. Only the peer's next messages show whether it is now correct.
+     */
     @Test
     void agreementIsToldOfMembersThatWereHeard() {
         var clocks = new MemberClocks();
@@ -112,7 +114,7 @@ class MemberClocksTest {
         assertThat(lines.told()).containsExactly("WARN the clocks of node01 and node02 agree again");
     }
 
-    /** It hears the others one after the other, and first knows only that two clocks differ. */
+    /** The node samples its peers one after the other, so at first it only knows that two clocks differ. */
     @Test
     void aNodeLearnsThatItsOwnClockIsWrong() {
         node.hears(core, new AppendRequest(1, 2, 1, 3, 0, List.of(LoneCore.threeVoters(3))));

@@ -8,7 +8,7 @@ import io.raftqueue.MembershipException.Reason;
 import io.raftqueue.RaftNode;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
-/** What stories of the membership look at. */
+/** Assertions shared by the membership scenarios. */
 final class MembershipAssertions {
     private MembershipAssertions() {}
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who goes, who comes back, who moves: on real nodes over loopback. */
+/** Tests removing, re-adding and moving members, on real nodes over loopback. */
 @Timeout(180)
 @Tag("slow")
 class MembershipStoriesTest {
@@ -49,7 +49,7 @@ class MembershipStoriesTest {
                     "no member is called node09",
                     () -> asked.remove("node09", false, PATIENCE).join());
 
-            // Asked of the very node that has to go.
+            // Send the request to the node that is being removed.
             RaftNode gone = cluster.node(leader);
             gone.remove(gone.id(), false, PATIENCE).join();
             await().atMost(PATIENCE)
@@ -76,7 +76,7 @@ class MembershipStoriesTest {
         }
     }
 
-    /** It still asks the leader that it knew. */
+    /** The removed member still sends requests to its last known leader. */
     @Test
     void aRemovedMemberSaysSoWhenNobodyAnswersIt() {
         try (var cluster = ClusterFixture.started(directory, 3)) {
@@ -100,7 +100,7 @@ class MembershipStoriesTest {
             int alive = 6 - leader - dead;
             RaftNode node = cluster.node(leader);
             String before = configurationIndex(node);
-            // A moment after its death it still counts as heard; a broken connection is shown as three seconds of
+            // A member that just died still counts as in contact, and a broken connection shows as three seconds of
             // silence.
             awaitSilent(node, ClusterFixture.id(dead), Duration.ofMillis(4_200));
             assertRefused(
@@ -112,7 +112,7 @@ class MembershipStoriesTest {
             awaitVoters(node, 2);
             cluster.queue(alive).send("goes on");
 
-            // Long enough away that the leader does not try to tell it any more.
+            // Keep it down until the leader stops trying to notify it.
             await().pollDelay(Duration.ofMillis(2500)).until(() -> true);
             RaftNode back = cluster.start(dead);
             await().atMost(PATIENCE)
@@ -162,7 +162,7 @@ class MembershipStoriesTest {
                     .join(ClusterFixture.id(away), cluster.raftAddress(away), PATIENCE)
                     .join();
             cluster.node(away).awaitReady(PATIENCE);
-            // Its session ended with the removal; a caller must not see that.
+            // Its session ended with the removal, which must be invisible to callers.
             cluster.queue(away).send("c");
             for (String expected : List.of("a", "b", "c")) {
                 assertThat(cluster.queue(away).poll()).isEqualTo(expected);

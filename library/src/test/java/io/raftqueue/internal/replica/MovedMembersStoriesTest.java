@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members come back with their directories and without their addresses. */
+/** Members restart with their data directories at different addresses. */
 @Timeout(180)
 @Tag("slow")
 class MovedMembersStoriesTest {
@@ -40,7 +40,7 @@ class MovedMembersStoriesTest {
         }
     }
 
-    /** Containers, say, whose addresses were given out anew. */
+    /** This happens, for example, when container addresses are reassigned. */
     @Test
     void twoMembersTakeEachOthersAddressesAndTheLeaderDies() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {

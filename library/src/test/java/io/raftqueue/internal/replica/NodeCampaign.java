@@ -17,19 +17,21 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 
-/** Many schedules of whole nodes, one seed after the other. It ends at the first that is bad, and says where it went meanwhile. */
+/** Runs whole-node schedules with consecutive seeds, stops at the first failure, and reports the coverage. */
 final class NodeCampaign {
     private static final long TELL_NANOS = 30_000_000_000L;
     private static final OperatingSystemMXBean PROCESS =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
-    /** How many schedules were done at a moment, and what they had cost: time, and CPU of the process with its compiler. */
+    /**
+     * The number of completed schedules at an instant, with the elapsed time and the process CPU time (including JIT).
+     */
     private record Mark(int schedules, long nanos, long cpu) {
         static Mark now(int schedules) {
             return new Mark(schedules, System.nanoTime(), PROCESS.getProcessCpuTime());
         }
 
-        /** Schedules per second, and per second of CPU, since then. */
+        /** Formats the schedules per second, and per CPU second, since an earlier sample. */
         String rates(Mark since) {
             int done = schedules - since.schedules;
             return String.format(
@@ -49,16 +51,16 @@ final class NodeCampaign {
     private long steps;
     private long answered;
     private long stops;
-    /** Of all that happened in all of them, whatever their order: two builds with the same have the same histories. */
+    /** An order-independent hash of all outcomes. Two builds with the same fingerprint produce the same histories. */
     private long fingerprint;
 
     private final Mark began = Mark.now(0);
-    /** By then the code is compiled, if there are enough of them. */
+    /** In a long enough campaign, the JIT has warmed up by this point. */
     private Mark halfway = began;
 
     private Mark end = began;
     private Mark told = began;
-    /** Whether it tells now and then how far it is. */
+    /** Whether to print progress periodically. */
     private boolean tells;
 
     private NodeCampaign(long firstSeed, int most) {
@@ -67,7 +69,7 @@ final class NodeCampaign {
         this.next = firstSeed;
     }
 
-    /** Of the product as it is; any verdict is bad. */
+    /** Runs the unmodified code, where any violation is a failure. */
     static NodeCampaign run(long firstSeed, int schedules, int voters, int threads) {
         NodeCampaign c = new NodeCampaign(firstSeed, schedules);
         c.tells = true;
@@ -85,7 +87,7 @@ final class NodeCampaign {
     private void run(int threads, Predicate<NodeSchedule.Outcome> bad, LongFunction<NodeSchedule> schedule) {
         Logger product = (Logger) LoggerFactory.getLogger("io.raftqueue");
         Level before = product.getLevel();
-        product.setLevel(Level.OFF); // nobody reads what members in trouble have to say
+        product.setLevel(Level.OFF); // the logs of members under fault injection are noise
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
             for (Future<?> worker : IntStream.range(0, threads)
@@ -94,7 +96,7 @@ final class NodeCampaign {
                 worker.get();
             }
         } catch (InterruptedException | ExecutionException e) {
-            throw new IllegalStateException("the campaign broke off near seed " + next, e);
+            throw new IllegalStateException("the campaign aborted near seed " + next, e);
         } finally {
             pool.shutdownNow();
             product.setLevel(before);
@@ -144,7 +146,7 @@ final class NodeCampaign {
         return happened.getOrDefault(h, 0);
     }
 
-    /** How many ended with a member that stopped, as the product itself noticed that something was wrong. */
+    /** Returns the number of schedules in which a member stopped itself after detecting a problem. */
     long stops() {
         return stops;
     }
@@ -161,8 +163,8 @@ final class NodeCampaign {
         }
         return String.format(
                 Locale.ROOT,
-                "%d schedules of whole nodes from seed %d on, %s, the second half of them %s, %d steps and %d"
-                        + " answered calls each; reached by: %s; fingerprint %016x; violations: %s",
+                "%d schedules of whole nodes from seed %d on, %s, the second half of them %s, %d steps "
+                        + "and %d completed calls each; reached by: %s; fingerprint %016x; violations: %s",
                 schedules,
                 firstSeed,
                 end.rates(began),
@@ -174,7 +176,7 @@ final class NodeCampaign {
                 failure == null ? "0" : "1, seed " + failure.seed() + " " + failure.verdicts());
     }
 
-    /** The failure in as few steps as it needs, step by step. */
+    /** Shrinks the failing schedule and returns its trace. */
     static String explain(NodeSchedule.Outcome failure, LongFunction<NodeSchedule> schedule) {
         BitSet leftOut = NodeShrinker.shrink(
                 without -> without(schedule, failure.seed(), without),
@@ -185,7 +187,7 @@ final class NodeCampaign {
                 + NodeSchedule.STEPS + " steps:\n" + trace(shortest);
     }
 
-    /** Plays it and tells everything that happens. */
+    /** Runs the schedule and returns its full trace. */
     static String trace(NodeSchedule schedule) {
         schedule.nodes.tracing = true;
         NodeSchedule.Outcome o = schedule.run();
@@ -198,7 +200,7 @@ final class NodeCampaign {
         return s;
     }
 
-    /** For long campaigns: schedules, first seed, voters, threads. */
+    /** Runs a long campaign. Arguments: schedules, first seed, voters, threads. */
     public static void main(String[] args) {
         int schedules = args.length > 0 ? Integer.parseInt(args[0]) : 100_000;
         long first = args.length > 1 ? Long.parseLong(args[1]) : 1;

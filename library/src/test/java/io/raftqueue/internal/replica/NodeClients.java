@@ -20,13 +20,13 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** The callers of a {@link SimulatedNodes}: what they asked, what they were told, and what of it must hold. */
+/** The clients of a {@link SimulatedNodes} cluster. Records their calls and results, and checks the guarantees. */
 final class NodeClients {
     static final List<String> QUEUES = List.of("default", "mails");
-    /** A message that came out, as the checkers are told. */
+    /** A taken message, as reported to the checkers. */
     record Out(int queue, long value, long called, long returned) {}
 
-    /** Longer than any schedule: who waits that long is told the outcome. */
+    /** A timeout in milliseconds that outlasts any schedule, so that the caller learns the outcome. */
     private static final long PATIENT = 120_000;
 
     final List<SimulatedCall> calls = new ArrayList<>();
@@ -39,7 +39,7 @@ final class NodeClients {
     private final List<SimulatedCall> toldNotApplied = new ArrayList<>();
     private final Set<CommittedHistory.Taken> answeredTakes = new HashSet<>();
     private long order;
-    /** The newest entry whose caller was answered: every later read must see it. */
+    /** The highest index whose caller has received a result. Every later read must observe it. */
     private long answeredIndex;
 
     private long nextValue = 1;
@@ -48,7 +48,7 @@ final class NodeClients {
         this.nodes = nodes;
     }
 
-    /** Its callers are gone, or get no answer any more. */
+    /** Marks the outcome of all calls on the member as unknown. */
     void unanswered(SimulatedMember m) {
         settle();
         for (SimulatedCall c : List.copyOf(calls)) {
@@ -63,7 +63,9 @@ final class NodeClients {
         send(client, at, nodes.random.nextInt(4) / 3, large ? 700 + nodes.random.nextInt(1000) : 8, patience());
     }
 
-    /** @param bytes large ones fill a message to a follower, or a segment, alone */
+    /**
+     * @param bytes the payload size; a large payload fills an append request or a segment on its own
+     */
     void send(int client, SimulatedMember at, int queue, int bytes, long millis) {
         long value = nextValue++;
         byte[] payload = ByteBuffer.allocate(bytes).putLong(value).array();
@@ -75,7 +77,7 @@ final class NodeClients {
         take(client, at, nodes.random.nextInt(4) / 3, patience());
     }
 
-    /** Waits for the answer, whatever happens. */
+    /** Takes a message with a timeout that never expires. */
     void takePatiently(int client, SimulatedMember at, int queue) {
         take(client, at, queue, PATIENT);
     }
@@ -100,7 +102,7 @@ final class NodeClients {
         at.submit(command, result, millis * SimulatedNodes.MILLI);
     }
 
-    /** Somebody who waits gives up; what he asked for may happen or not. */
+    /** Cancels a random pending call, which may or may not still be applied. */
     void cancelOne() {
         if (!calls.isEmpty()) {
             SimulatedCall c = calls.get(nodes.random.nextInt(calls.size()));
@@ -116,14 +118,14 @@ final class NodeClients {
         long called = ++order;
         long due = answeredIndex;
         int queue = nodes.random.nextInt(4) / 3;
-        nodes.log(() -> "somebody reads at " + at.name);
+        nodes.log(() -> "a client reads at " + at.name);
         at.read(barrier, PATIENT * SimulatedNodes.MILLI);
         var unused = barrier.whenComplete((done, failure) -> {
             if (failure == null && at.up) {
                 long seen = at.core.state().appliedIndex();
                 if (seen < due) {
-                    nodes.wrong("stale read: " + at.name + " answered it with entry " + seen + ", but entry " + due
-                            + " was answered before it began");
+                    nodes.wrong("stale read: " + at.name + " served it at entry " + seen + ", but entry " + due
+                            + " was acknowledged before it started");
                 }
                 QueueFigures figures = at.core.stored.of(QUEUES.get(queue));
                 if (figures == null || figures.depth() == 0) {
@@ -133,7 +135,7 @@ final class NodeClients {
         });
     }
 
-    /** Notes the answers that came. */
+    /** Processes the calls that have completed. */
     void settle() {
         for (int i = 0; i < calls.size(); ) {
             SimulatedCall c = calls.get(i);
@@ -155,16 +157,16 @@ final class NodeClients {
     private void answered(SimulatedCall c, Result result) {
         answered++;
         FifoChecker history = histories.get(c.queue());
-        nodes.log(() -> c + " is answered " + result);
+        nodes.log(() -> c + " returns " + result);
         if (result instanceof Result.Sent) {
             answeredIndex = Math.max(answeredIndex, nodes.committed.indexOfSend(c.value()));
             history.sent(c.value(), c.called(), ++order);
         } else if (c.take() && found(result) == 0) {
             history.foundEmpty(c.called(), ++order);
         } else if (result instanceof Result.Taken && c.at().isOff()) {
-            unknown(c); // the power or the disk went before the body was read
+            unknown(c); // the power or the disk failed before the body was read
         } else if (result instanceof Result.Taken t && c.at().installedAt == nodes.now && isGone(c, t)) {
-            unknown(c); // a snapshot took the log's place before the body was read: its caller is told so
+            unknown(c); // a snapshot replaced the log before the body was read, which is reported to the caller
         } else if (result instanceof Result.Taken t) {
             CommittedHistory.Taken taken = new CommittedHistory.Taken(c.queue(), t.firstId());
             answeredTakes.add(taken);
@@ -175,7 +177,7 @@ final class NodeClients {
         }
     }
 
-    /** A queue that nobody sent to yet is empty. */
+    /** Returns the number of messages taken. A queue that does not exist yet counts as empty. */
     private static int found(Result take) {
         return take instanceof Result.Taken t
                 ? t.count()
@@ -211,7 +213,7 @@ final class NodeClients {
         }
     }
 
-    /** A removed member serves nobody: its callers learn nothing. */
+    /** Abandons the calls on removed members, which never respond. */
     void giveUpCallsElsewhere(List<SimulatedMember> askable) {
         List.copyOf(calls).stream().filter(c -> !askable.contains(c.at())).forEach(this::unknown);
     }
@@ -225,13 +227,13 @@ final class NodeClients {
         }
     }
 
-    /** All that can be said only when all is over. */
+    /** Runs the checks that need the complete history. */
     void judge() {
         resolveUnknownTakes();
         checkOrderOfEachCaller();
         for (SimulatedCall c : toldNotApplied) {
             if (!c.take() && nodes.committed.idOf(c.value()) != null) {
-                nodes.wrong("not applied: so it was told to " + c + ", but it was");
+                nodes.wrong("not applied: reported to " + c + ", but it was");
             }
         }
         for (Out out : nodes.planted.apply(outs)) {
@@ -241,8 +243,8 @@ final class NodeClients {
     }
 
     /**
-     * What became of the takes that nobody heard of: the log knows what was removed for each life of each member. Which of
-     * them it was for does not matter; that there are no more than were asked does.
+     * Resolves takes with an unknown outcome from the log, which records the messages removed in each session. It does
+     * not matter which take removed which message, only that there are no more removals than takes.
      */
     private void resolveUnknownTakes() {
         Map<String, List<SimulatedCall>> bySession = new HashMap<>();
@@ -257,8 +259,9 @@ final class NodeClients {
             List<CommittedHistory.Taken> unheard =
                     removed.stream().filter(t -> !answeredTakes.contains(t)).toList();
             if (unheard.size() > asked.size()) {
-                nodes.wrong("taken unasked: " + unheard.size() + " messages left through " + node + " at start " + start
-                        + " and nobody got them, but the outcome of only " + asked.size() + " takes is unknown");
+                nodes.wrong("unrequested take: " + unheard.size() + " messages left through " + node + " at start "
+                        + start + " and nobody got them, but the outcome of only " + asked.size()
+                        + " takes is unknown");
             }
             for (CommittedHistory.Taken t : unheard) {
                 Long value = nodes.committed.valueOf(t.queue(), t.id());
@@ -267,7 +270,7 @@ final class NodeClients {
         });
     }
 
-    /** One caller's sends to one queue leave in their order of call, also those that wait for no answer. */
+    /** Checks that one caller's sends to a queue are stored in call order, including asynchronous ones. */
     private void checkOrderOfEachCaller() {
         Map<String, Long> newest = new HashMap<>();
         for (SimulatedCall c : sends) {

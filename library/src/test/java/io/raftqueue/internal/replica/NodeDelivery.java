@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** The network of a {@link SimulatedNodes} at work: messages arrive late, out of order, twice or never. */
+/** Delivers the messages of a {@link SimulatedNodes} cluster, with delays, reordering, duplication and loss. */
 final class NodeDelivery {
-    /** Messages of one link that a member may find at a time. */
+    /** The maximum number of messages that a member receives from one link per round. */
     private static final int AT_ONCE = 8;
 
     private final SimulatedNodes nodes;
@@ -21,7 +21,7 @@ final class NodeDelivery {
         this.random = random;
     }
 
-    /** One message of any link. */
+    /** Delivers one message from a random link. */
     void one() {
         if (!late.isEmpty() && random.nextInt(40) == 0) {
             Late old = late.remove(random.nextInt(late.size()));
@@ -65,7 +65,7 @@ final class NodeDelivery {
         }
     }
 
-    /** Everything that is under way, in order, and what comes of it, until all is quiet. */
+    /** Delivers all in-flight messages in order, and the messages that they trigger, until the cluster is quiescent. */
     void all() {
         for (int round = 0; round < 400; round++) {
             boolean moved = false;

@@ -7,7 +7,7 @@ import io.raftqueue.internal.net.PeerMessage.Admin;
 import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
-/** What goes wrong in a {@link NodeSchedule}. */
+/** Injects the faults of a {@link NodeSchedule}. */
 final class NodeFaults {
     private final SimulatedNodes nodes;
     private final RandomGenerator random;
@@ -125,8 +125,8 @@ final class NodeFaults {
     }
 
     /**
-     * One leader after the other is left alone with entries that nobody else has, and comes back later (Raft paper, figures
-     * 7 and 8): the logs come to differ in many terms, and old entries return.
+     * Isolates successive leaders with unreplicated entries and reconnects them later (Raft paper, figures 7 and 8), so
+     * that the logs diverge over many terms and old entries reappear.
      */
     private void dethrone() {
         nodes.happened.add(Happening.DETHRONED);
@@ -136,7 +136,7 @@ final class NodeFaults {
             for (int i = 0; i < 12 && leader == null; i++) {
                 nodes.advance(100 + random.nextInt(300));
                 delivery.all();
-                nodes.settle(); // callers read what they took at once, not seconds later
+                nodes.settle(); // callers read taken bodies immediately, not seconds later
                 leader = nodes.serving();
             }
             if (leader == null) {
@@ -164,7 +164,7 @@ final class NodeFaults {
         }
     }
 
-    /** A leader that does not know yet that it is none is asked what the next one knows better. */
+    /** Writes to the new leader, then reads from a deposed leader that still believes that it leads. */
     private void askBoth(SimulatedMember deposed, SimulatedMember leader) {
         nodes.clients.send(0, leader, 0, 8, 120_000);
         nodes.run(leader, leader::flush);
@@ -176,7 +176,10 @@ final class NodeFaults {
         }
     }
 
-    /** Just a majority can hear each other, and one of it loses power amid the work; then the others go on without. */
+    /**
+     * Leaves a bare majority connected and cuts the power of one of its members during a write. The others then
+     * continue without it.
+     */
     private void powerCutInThinMajority() {
         SimulatedMember leader = nodes.serving();
         Configuration c = leader == null ? null : leader.core.consensus.configuration();
@@ -259,7 +262,7 @@ final class NodeFaults {
         }
     }
 
-    /** Changes of the membership take several rounds of messages: so the next fault meets one in the middle. */
+    /** Runs a few rounds, so that the next fault hits in the middle of a membership change. */
     private void goOnForAWhile() {
         int until = random.nextInt(8);
         for (int i = 0; i < until; i++) {
@@ -277,7 +280,7 @@ final class NodeFaults {
         }
     }
 
-    /** Never so that even a perfect Raft would have lost its majority for good. */
+    /** Returns whether the removal is safe, that is, a correct Raft implementation would keep its quorum. */
     private boolean mayRemove(SimulatedMember other) {
         for (SimulatedMember m : nodes.members) {
             Configuration c = m.up ? m.core.consensus.configuration() : null;

@@ -7,10 +7,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole cluster with one cure switched off, or one lie told to the checkers, which a campaign must notice.
+ * A cluster with one fix disabled, or with a corrupted history passed to the checkers. A campaign must detect it.
  *
- * @param row of the tables in jgroups-raft.md, or what it is about
- * @param twin of the consensus alone, whose stories tell of it too; null when there is none
+ * @param row the row in the tables of jgroups-raft.md, or the topic
+ * @param consensusMutant the equivalent consensus-only mutant, whose scenarios also detect it, or null if there is none
  */
 record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<SimulatedNodes> change) {
     static List<NodeMutant> all() {
@@ -60,7 +60,7 @@ record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<Simul
                 });
     }
 
-    /** The same takes, but what came out first came out last. */
+    /** Reverses the order of the taken messages in each queue. */
     private static void backwards(List<NodeClients.Out> outs) {
         List<NodeClients.Out> first = List.copyOf(outs);
         for (int queue = 0; queue < NodeClients.QUEUES.size(); queue++) {
@@ -83,7 +83,7 @@ record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<Simul
         outs.add(new NodeClients.Out(o.queue(), o.value(), Long.MAX_VALUE - 1, Long.MAX_VALUE));
     }
 
-    /** The first two answered takes of one queue, one after the other, exchange their messages. */
+    /** Swaps the messages of the first two non-overlapping takes from one queue. */
     private static void swapped(List<NodeClients.Out> outs) {
         for (int i = 0; i < outs.size(); i++) {
             for (int j = i + 1; j < outs.size(); j++) {
@@ -102,7 +102,9 @@ record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<Simul
         return new NodeClients.Out(o.queue(), value, o.called(), o.returned());
     }
 
-    /** Members that stop themselves are no verdict of ours: the others go on, and the checks look at them. */
+    /**
+     * Creates a schedule in which a member that stops itself is not a violation. The others continue and are checked.
+     */
     NodeSchedule schedule(long seed) {
         NodeSchedule s = new NodeSchedule(seed, 3);
         s.nodes.survivesStops = true;
@@ -110,7 +112,7 @@ record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<Simul
         return s;
     }
 
-    /** The campaign until a check finds something; {@code most} schedules at most. */
+    /** Runs a campaign until a check fails, for at most {@code maxSchedules} schedules. */
     NodeCampaign campaign(long firstSeed, int most) {
         return NodeCampaign.run(firstSeed, most, NodeSchedule.Outcome::unsafe, this::schedule);
     }

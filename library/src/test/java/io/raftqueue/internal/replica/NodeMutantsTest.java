@@ -8,14 +8,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Whole nodes with one cure switched off, each of which must be noticed: by a check of the campaign within
- * {@code -Dmutants.nodes.schedules=} schedules from {@code -Dsimulation.seed=} on, or by a story of the consensus. That a
- * member stopped itself, because an invariant of the product was broken, is told and does not count.
+ * Runs whole nodes with one fix disabled. Each mutant must be detected, either by a campaign check within
+ * {@code -Dmutants.nodes.schedules=} schedules starting at {@code -Dsimulation.seed=}, or by a consensus scenario. A
+ * member that stops itself on a broken internal invariant is reported but does not count as detection.
  */
 @Tag("campaign")
 class NodeMutantsTest {
     private static final int SCHEDULES = Integer.getInteger("mutants.nodes.schedules", 20);
-    /** What no story tells of, the campaign must find. */
+    /** The schedule limit for mutants that no scenario detects. */
     private static final int WITHOUT_STORY = 2_000;
 
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);

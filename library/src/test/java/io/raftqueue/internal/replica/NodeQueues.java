@@ -5,8 +5,8 @@ import io.raftqueue.internal.queue.QueueFigures;
 import java.util.List;
 
 /**
- * Queues of a {@link NodeSchedule} that come and go: they are purged, deleted and bounded, messages have from no to
- * thousands of bytes, and leave several at once or come back. Order is for the other queues to prove.
+ * Exercises the short-lived queues of a {@link NodeSchedule}. They are purged, deleted and bounded, and their messages
+ * range from empty to several kilobytes and are taken in batches or returned. Ordering is checked on the other queues.
  */
 final class NodeQueues {
     private static final int QUEUES = 3;
@@ -28,7 +28,7 @@ final class NodeQueues {
     void call(SimulatedMember at) {
         String queue = "passing" + random.nextInt(QUEUES);
         int dice = random.nextInt(100);
-        nodes.log(() -> "somebody calls " + queue + " at " + at.name);
+        nodes.log(() -> "a client calls " + queue + " at " + at.name);
         if (dice < 50) {
             clients.send(at, queue, size());
         } else if (dice < 60) {
@@ -53,7 +53,7 @@ final class NodeQueues {
         return clients.waiting() == 0 && (nodes.workers == null || nodes.workers.answered(askable));
     }
 
-    /** Whether nothing waits; else it is taken. */
+    /** Returns whether the queues are empty, and takes from those that are not. */
     boolean drain(SimulatedMember leader, List<SimulatedMember> askable) {
         clients.returns = 0;
         boolean empty = nodes.workers == null || nodes.workers.drain(leader, askable);

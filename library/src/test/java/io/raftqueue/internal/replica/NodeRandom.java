@@ -3,8 +3,8 @@ package io.raftqueue.internal.replica;
 import java.util.random.RandomGenerator;
 
 /**
- * The chance of a {@link NodeSchedule}. It begins anew with every step, by the step's number: leaving out some steps
- * changes no other step's choices, so a schedule can be shrunk. (Steele, Lea, Flood: SplitMix64.)
+ * The random source of a {@link NodeSchedule}. It is reseeded from the step number at each step, so skipping steps does
+ * not affect the choices of the others and a schedule can be shrunk. (Steele, Lea, Flood: SplitMix64.)
  */
 final class NodeRandom implements RandomGenerator {
     private static final long GOLDEN = 0x9E3779B97F4A7C15L;

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** The end of a {@link NodeSchedule}: without it, loss would hide in a queue that nobody emptied. */
+/**
+ * The final phase of a {@link NodeSchedule}. It drains the queues, because a lost message would otherwise go
+ * undetected.
+ */
 final class NodeRecovery {
     private static final int ROUNDS = 1200;
 
@@ -24,7 +27,10 @@ final class NodeRecovery {
         this.random = random;
     }
 
-    /** All faults end: within two minutes all calls are answered, the queues are empty, and all members agree. */
+    /**
+     * Heals all faults. Within two minutes all calls must complete, the queues must be empty and all members must
+     * agree.
+     */
     void run() {
         nodes.log(() -> "-- all faults end");
         nodes.network.heal();
@@ -74,7 +80,7 @@ final class NodeRecovery {
         return leader.core.stored.all().stream().allMatch(queue -> queue.depth() == 0);
     }
 
-    /** Whether nothing waits. Several take at the same time, from each queue one more than there should be. */
+    /** Returns whether the queues are empty. Issues concurrent takes, one more than each queue should satisfy. */
     private boolean drain(SimulatedMember leader) {
         boolean empty = queues.drain(leader, askable);
         for (int queue = 0; queue < NodeClients.QUEUES.size(); queue++) {

@@ -23,9 +23,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The members of a {@link SimulatedNodes} as the room above sees them, for tests of that room on its own threads. One thread
- * plays the nodes, where time runs {@link #SPEED} times as fast: a handler that takes long keeps its messages past every
- * reclaiming.
+ * Exposes the members of a {@link SimulatedNodes} cluster as {@link Replica}s, for multithreaded tests of the layer
+ * above. One thread runs the simulation at {@link #SPEED} times real time, so a slow handler holds its messages across
+ * space reclamation.
  */
 public final class NodeReplicas implements AutoCloseable {
     static final int SPEED = 20;
@@ -81,13 +81,13 @@ public final class NodeReplicas implements AutoCloseable {
         }
     }
 
-    /** What the checks of the nodes found. */
+    /** Returns the violations found so far. */
     public List<String> verdicts() {
         return CompletableFuture.supplyAsync(() -> List.copyOf(nodes.verdicts), calls::add)
                 .join();
     }
 
-    /** That member, counted from 0. */
+    /** Returns the member with this zero-based index. */
     public Replica replica(int member) {
         return new One(nodes.members.get(member));
     }
@@ -201,17 +201,17 @@ public final class NodeReplicas implements AutoCloseable {
 
         @Override
         public void askToJoin(String raftAddress) {
-            throw new UnsupportedOperationException("no member is brought in");
+            throw new UnsupportedOperationException("joins are not simulated");
         }
 
         @Override
         public CompletableFuture<JoinOutcome> join(String id, String raftAddress, long deadlineNanos) {
-            throw new UnsupportedOperationException("no member is brought in");
+            throw new UnsupportedOperationException("joins are not simulated");
         }
 
         @Override
         public CompletableFuture<Void> remove(String id, boolean force, long deadlineNanos) {
-            throw new UnsupportedOperationException("no member is removed");
+            throw new UnsupportedOperationException("removals are not simulated");
         }
 
         @Override
@@ -219,7 +219,7 @@ public final class NodeReplicas implements AutoCloseable {
             return call(caller -> member.core.snapshots.take().thenRun(() -> caller.complete(null)));
         }
 
-        /** The member itself goes on, as a directory that is started again. */
+        /** Closes only the session. The member keeps running, as if restarted on the same directory. */
         @Override
         public void close() {
             CompletableFuture.runAsync(

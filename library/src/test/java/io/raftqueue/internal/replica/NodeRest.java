@@ -3,13 +3,18 @@ package io.raftqueue.internal.replica;
 import java.util.List;
 
 /**
- * Nothing waits any more and nobody calls: then members hold little, whatever happened before, write nothing and say little.
- * The bounds are what a million schedules need at most, and half of it more.
+ * Checks a drained, idle cluster: whatever happened before, members hold few resources, write nothing and send little.
+ * The bounds are 1.5 times the maximum observed in a million schedules.
  */
 final class NodeRest {
-    /** So long the log keeps what was taken for callers who have not read it, and then until it next looks for space. */
+    /**
+     * How long the log retains taken bodies for callers that have not read them, plus the wait for the next
+     * reclamation.
+     */
     private static final int UNREAD_SECONDS = 6 + 4;
-    /** Space is given back every three seconds, file by file; what one look finds dead the next one deletes. */
+    /**
+     * Reclamation runs every three seconds, file by file. Each pass deletes the garbage that the previous one found.
+     */
     private static final int WATCHED_SECONDS = 4;
 
     private static final int MOST_WATCHES = 8;
@@ -19,12 +24,14 @@ final class NodeRest {
     private static final int OPEN_FILES = 9;
     private static final int STATE = 2 << 10;
     private static final int INDEX = 4 << 10;
-    /** Of all members together, in a second: heartbeats, presence, and what answers them: 102 among seven. */
+    /**
+     * Messages per second across all members. Heartbeats, presence and their responses total 102 with seven members.
+     */
     private static final int SENT = 150;
 
     private final SimulatedNodes nodes;
     private final NodeDelivery delivery;
-    /** Heartbeats must arrive in between. */
+    /** Small enough for heartbeats to arrive between steps. */
     private final int stepMillis;
 
     NodeRest(SimulatedNodes nodes, NodeDelivery delivery) {
@@ -34,11 +41,12 @@ final class NodeRest {
     }
 
     void run(List<SimulatedMember> members) {
-        // Clocks that differ by a tenth would be noted every few seconds, and real ones are not once an hour.
+        // A clock drift of 10% would be persisted every few seconds, whereas real drift is persisted less than once an
+        // hour.
         members.forEach(m -> m.clockRate = 1);
         passes(UNREAD_SECONDS);
-        // Not before: a leader whose removal was asked for hands over first. Who was removed may know of an older term
-        // only.
+        // Read the term only now, because a leader being removed transfers leadership first. A removed member may have
+        // a stale term.
         long term = newestTerm(members);
         long changes = 1;
         for (int i = 0; i < MOST_WATCHES && changes > 0 && nodes.verdicts.isEmpty(); i++) {
@@ -46,11 +54,11 @@ final class NodeRest {
             changes = -changes(members);
             passes(WATCHED_SECONDS);
             changes += changes(members);
-            require("all members", nodes.network.sent() - sent, WATCHED_SECONDS * SENT, "messages sent meanwhile");
+            require("all members", nodes.network.sent() - sent, WATCHED_SECONDS * SENT, "messages sent while idle");
         }
-        require("all members", changes, 0, "changes of their disks again and again");
+        require("all members", changes, 0, "recurring disk writes");
         if (newestTerm(members) != term) {
-            nodes.wrong("election: all are up and answer, and term " + term + " ended; now there is term "
+            nodes.wrong("election: all members are up and responding, but term " + term + " ended; now there is term "
                     + newestTerm(members));
         }
         for (SimulatedMember m : members) {
@@ -75,7 +83,7 @@ final class NodeRest {
     private void require(String who, long figure, long most, String what) {
         if (figure > most) {
             nodes.wrong("resources: drained and idle, " + who + " has " + figure + " " + what + ", at most " + most
-                    + " are due");
+                    + " are allowed");
         }
     }
 

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * One random life of a cluster of real cores, given by its seed; the siblings of the consensus' own schedules, with the
- * product's log, state, sessions, forwarding, membership and snapshot transfer instead of small models.
+ * One seeded random run of a cluster of real cores. Unlike the consensus schedules, which use small models, it runs the
+ * production log, state machine, sessions, forwarding, membership and snapshot transfer.
  */
 final class NodeSchedule {
     /**
-     * What it came to.
+     * The result of a schedule.
      *
-     * @param stops what the product's own invariants said when members stopped
+     * @param stops the internal invariant failures that made members stop
      */
     public record Outcome(
             long seed,
@@ -23,7 +23,7 @@ final class NodeSchedule {
             int answered,
             Set<Happening> happened,
             long fingerprint) {
-        /** Whether one of the checks found something; that a member stopped, or all stood still, is none of them. */
+        /** Returns whether a safety check failed. A stopped member or a stuck cluster does not count. */
         boolean unsafe() {
             return verdicts.stream().anyMatch(v -> !v.startsWith(STUCK) && !v.startsWith(STOPPED));
         }
@@ -33,13 +33,13 @@ final class NodeSchedule {
     static final String STOPPED = "a member stopped: ";
     static final int STEPS = 420;
     private static final int CLIENTS = 4;
-    /** In one schedule of so many, members are on other continents. */
+    /** One in this many schedules has intercontinental latency. */
     private static final int FAR_APART = 8;
 
     private static final int MOST_MILLIS_APART = 150;
 
     final SimulatedNodes nodes;
-    /** Steps that do not happen: see {@link NodeShrinker}. */
+    /** The steps to skip: see {@link NodeShrinker}. */
     final BitSet leftOut = new BitSet();
 
     private final long seed;
@@ -111,7 +111,7 @@ final class NodeSchedule {
         return fingerprint;
     }
 
-    /** Until a leader serves. */
+    /** Runs until a leader is serving. */
     private void begin() {
         for (int i = 0; i < 200; i++) {
             nodes.advance(200);
@@ -174,7 +174,7 @@ final class NodeSchedule {
         if (busy && client > 0
                 || !SimulatedNodes.runs(m)
                 || m.core.membership.cluster().id() == null) {
-            return; // client 0 does not wait for answers
+            return; // client 0 does not wait for responses
         }
         if (random.nextInt(5) < 3) {
             nodes.clients.send(client, m);

@@ -4,8 +4,9 @@ import java.util.BitSet;
 import java.util.function.Function;
 
 /**
- * Leaves out the steps of a schedule that its verdict does not need, in ever smaller runs of steps (Zeller, Hildebrandt:
- * delta debugging, 2002). A step's choices depend on its number only, so those that stay are the same steps.
+ * Removes the steps of a schedule that are not needed to reproduce its violation, in ever smaller chunks (Zeller,
+ * Hildebrandt: delta debugging, 2002). A step's choices depend only on its number, so the remaining steps are
+ * unchanged.
  */
 final class NodeShrinker {
     private static final int MOST_RUNS = 3_000;
@@ -20,15 +21,15 @@ final class NodeShrinker {
     }
 
     /**
-     * The steps that may be left out.
+     * Returns the steps that can be skipped.
      *
-     * @param schedule makes it anew, without those steps
+     * @param schedule creates a new schedule that skips the given steps
      */
     static BitSet shrink(Function<BitSet, NodeSchedule> schedule, String verdict) {
         return new NodeShrinker(schedule, kind(verdict)).shrink();
     }
 
-    /** What kind of verdict it is: its text differs with every step. */
+    /** Returns the violation's prefix, because the rest of its text varies with the steps. */
     static String kind(String verdict) {
         return verdict.substring(0, verdict.indexOf(':') + 1);
     }
@@ -49,7 +50,7 @@ final class NodeShrinker {
 
     private int rest = NodeSchedule.STEPS;
 
-    /** Single steps are tried again as long as some go. */
+    /** Returns the next chunk length. Single steps are retried for as long as some can be removed. */
     private int next(int length, BitSet leftOut) {
         int left = NodeSchedule.STEPS - leftOut.cardinality();
         boolean again = length == 1 && left < rest && runs < MOST_RUNS;

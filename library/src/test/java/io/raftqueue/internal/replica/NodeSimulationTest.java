@@ -7,19 +7,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Seeded lives of whole nodes in one thread: the product's consensus, log, state, sessions, forwarding, membership and
- * snapshot transfer on simulated disks, networks and clocks.
+ * Runs seeded, single-threaded simulations of whole nodes: the production consensus, log, state machine, sessions,
+ * forwarding, membership and snapshot transfer on simulated disks, networks and clocks.
  *
- * <p>{@code -Dsimulation.nodes.schedules=} and {@code -Dsimulation.nodes.five=} say how many of three and of five voters,
- * {@code -Dsimulation.seed=} where to begin, {@code -Dsimulation.threads=} how many at a time;
- * {@code -Dsimulation.nodes.replay=} tells the story of one seed.
+ * <p>{@code -Dsimulation.nodes.schedules=} and {@code -Dsimulation.nodes.five=} set the number of schedules with three
+ * and five voters, {@code -Dsimulation.seed=} the first seed and {@code -Dsimulation.threads=} the parallelism.
+ * {@code -Dsimulation.nodes.replay=} prints the trace of one seed.
  */
 class NodeSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 200);
     private static final int OF_FIVE = Integer.getInteger("simulation.nodes.five", Math.max(1, SCHEDULES / 4));
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
     private static final int THREADS = Integer.getInteger("simulation.threads", 1);
-    /** Below that, shares mean little. */
+    /** With fewer schedules, coverage ratios are not meaningful. */
     private static final int MANY = 50;
 
     @Test

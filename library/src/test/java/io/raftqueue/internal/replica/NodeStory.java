@@ -16,23 +16,25 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SimulatedNodes} that is led by the hand: real cores, logs and transfers in one thread, where time passes and
- * messages arrive only when the story says so.
+ * A scripted {@link SimulatedNodes} cluster: real cores, logs and transfers on one thread, where time passes and
+ * messages arrive only when the test advances it.
  */
 final class NodeStory {
     static final String QUEUE = "default";
     private static final int STEP_MILLIS = 10;
 
     final SimulatedNodes nodes = new SimulatedNodes(1);
-    /** Told whom each message is for, before it is delivered; false loses it. */
+    /** Called with the recipient before each message is delivered. Returning false drops the message. */
     BiPredicate<SimulatedMember, PeerMessage> network = (to, message) -> true;
 
-    /** Members that found a cluster and have a leader. */
+    /** Bootstraps a cluster and waits for a leader. */
     NodeStory(int voters) {
         this(voters, SimulatedMember.SMALL_LOG.retainedBytes());
     }
 
-    /** @param retainedBytes what each keeps of its log for others */
+    /**
+     * @param retainedBytes how much of its log each member retains for lagging peers
+     */
     NodeStory(int voters, long retainedBytes) {
         nodes.logOptions = nodes.logOptions.withRetainedBytes(retainedBytes);
         nodes.found(voters);
@@ -67,7 +69,7 @@ final class NodeStory {
         return result;
     }
 
-    /** Asks a member for another's joining or removal. */
+    /** Sends a join or remove request to a member. */
     CompletableFuture<JoinOutcome> ask(SimulatedMember asked, Admin.Kind kind, SimulatedMember whom, long seconds) {
         CompletableFuture<JoinOutcome> outcome = new CompletableFuture<>();
         asked.core
@@ -84,7 +86,7 @@ final class NodeStory {
         return outcome;
     }
 
-    /** The answer, however long it takes within its deadline. */
+    /** Runs the cluster until the call completes, and returns its result. */
     Result answered(CompletableFuture<Result> call) {
         within(60, call::isDone);
         return call.join();
@@ -117,7 +119,7 @@ final class NodeStory {
                 if (SimulatedNodes.runs(m)) {
                     moved |= turn(m);
                 } else if (!m.up) {
-                    nodes.network.dropAllOf(m.slot); // nobody is there to get them
+                    nodes.network.dropAllOf(m.slot); // the recipient is down
                 }
             }
         }

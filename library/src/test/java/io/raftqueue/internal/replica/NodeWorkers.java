@@ -24,40 +24,43 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workers of a {@link SimulatedNodes}, on any member: they lease messages, settle them there or elsewhere, need longer, or
- * die with them. What the log says of it {@link CommittedDeliveries} checks; here is what workers see.
+ * The workers of a {@link SimulatedNodes} cluster. They lease messages on any member, settle them there or elsewhere,
+ * extend leases, or die holding them. This class checks what workers observe, and {@link CommittedDeliveries} checks
+ * the log.
  */
 final class NodeWorkers {
     static final String QUEUE = "jobs";
     private static final long PATIENCE_NANOS = 120_000 * SimulatedNodes.MILLI;
     private static final int MAX_DELIVERIES = 4;
     private static final int SIZES = 13;
-    /** No member's clock is faster. */
+    /** The maximum clock rate of any member. */
     private static final double FASTEST = 1.1;
-    /** The leader ends what is due within that time. */
+    /** The leader expires due leases within this time. */
     private static final long ENDS_MILLIS = 2_000;
 
-    /** What the workers of many houses went through. */
+    /** Worker statistics accumulated over many schedules. */
     static final class Tally {
         long acked;
-        /** Given out again, for whatever reason. */
+        /** Redeliveries for any reason. */
         long again;
-        /** Because the lease ended and nobody had said anything. */
+        /** Redeliveries after a lease expired without an ack or nack. */
         long ended;
-        /** Bodies that a leader wrote anew. */
+        /** Bodies that a leader rewrote. */
         long rewritten;
 
         @Override
         public String toString() {
-            return acked + " acknowledged, " + again + " given out again, " + ended
-                    + " of them since their leases ended, " + rewritten + " bodies written anew";
+            return acked + " acknowledged, " + again + " redelivered, " + ended + " of them after lease expiry, "
+                    + rewritten + " bodies rewritten";
         }
     }
 
-    /** What a worker has in its hands. */
+    /** A delivery that a worker holds. */
     private record Held(long queueUid, Delivery delivery) {}
 
-    /** @param calledAt of the nodes's time */
+    /**
+     * @param calledAt the simulated time of the call
+     */
     private record Call(
             SimulatedMember at,
             Command command,
@@ -65,7 +68,7 @@ final class NodeWorkers {
             Set<Long> doneBefore,
             CompletableFuture<Result> result) {}
 
-    /** A message was given out again, though its holder had said nothing. */
+    /** A redelivery of a message whose holder sent no ack or nack. */
     private record Again(Delivery ended, long at) {}
 
     private final SimulatedNodes nodes;
@@ -73,9 +76,9 @@ final class NodeWorkers {
     private final CommittedDeliveries truth;
     private final List<Call> calls = new ArrayList<>();
     private final List<Held> held = new ArrayList<>();
-    /** Whose ack was answered. */
+    /** The IDs of messages whose ack succeeded. */
     private final Set<Long> done = new HashSet<>();
-    /** Until when a worker may believe that a message is its own, of the nodes's time. */
+    /** The simulated time until which a worker may rely on its lease. */
     private final Map<Delivery, Double> promised = new HashMap<>();
 
     private final List<Again> again = new ArrayList<>();
@@ -96,7 +99,7 @@ final class NodeWorkers {
         return ByteBuffer.wrap(body.payload()).getLong();
     }
 
-    /** Somebody does something at that member. */
+    /** Performs a random worker action on the member. */
     void call(SimulatedMember at) {
         int dice = nodes.random.nextInt(100);
         if (!configured) {
@@ -160,7 +163,7 @@ final class NodeWorkers {
             long delay = ending == Ending.RETRY ? nodes.random.nextInt(3) * 100L - 1 : -1;
             MessageBody error = nodes.random.nextBoolean() ? body(8 + nodes.random.nextInt(100)) : null;
             submit(at, new DeliveryCommand.Nack(QUEUE, one.queueUid(), deliveries, ending, delay, error));
-        } // else its worker dies
+        } // otherwise the worker dies
     }
 
     private void submit(SimulatedMember at, Command command) {
@@ -172,7 +175,7 @@ final class NodeWorkers {
         at.submit(command, result, PATIENCE_NANOS);
     }
 
-    /** Notes the answers that came. */
+    /** Processes the calls that have completed. */
     void settle() {
         for (int i = 0; i < calls.size(); ) {
             Call c = calls.get(i);
@@ -201,8 +204,8 @@ final class NodeWorkers {
         long id = leased.firstId() + i;
         Delivery delivery = new Delivery(id, leased.entry());
         if (c.doneBefore().contains(id)) {
-            nodes.wrong("delivery: message " + id + " was acknowledged, as its worker was told, before " + c.at().name
-                    + " was asked for one, and came there");
+            nodes.wrong("delivery: message " + id + " was reported as acknowledged before a lease request to "
+                    + c.at().name + ", which delivered it again");
         }
         promised.merge(delivery, c.calledAt() + leased.leaseMillis() * SimulatedNodes.MILLI / FASTEST, Math::max);
         held.add(new Held(leased.queueUid(), delivery));
@@ -227,14 +230,14 @@ final class NodeWorkers {
                 done.add(delivery.id());
                 Job job = truth.job(delivery.id());
                 if (job == null || !job.acked) {
-                    nodes.wrong("acknowledged: so it was told to the worker of message " + delivery.id()
-                            + ", and nobody committed it");
+                    nodes.wrong("acknowledged: reported to the worker of message " + delivery.id()
+                            + ", but no member committed it");
                 }
             }
         }
     }
 
-    /** Whatever still stands in the queue can be read at every member, whole. */
+    /** Checks that the member can read every message that is still in the queue. */
     private void readAll(SimulatedMember at) {
         if (!SimulatedNodes.runs(at) || at.isOff()) {
             return;
@@ -252,16 +255,16 @@ final class NodeWorkers {
         Job job = truth.job(id);
         byte[] stored = at.core.log.body(bodyQueue, body);
         if (job == null || (stored == null && job.gone)) {
-            return; // done meanwhile
+            return; // settled in the meantime
         }
         if (stored == null) {
             nodes.wrong("body: " + at.name + " cannot read " + job);
         } else if (value(MessageCodec.decode(stored)) != job.value) {
-            nodes.wrong("body: " + at.name + " reads another message's for " + job);
+            nodes.wrong("body: " + at.name + " reads the wrong body for " + job);
         }
     }
 
-    /** Its callers are gone. */
+    /** Abandons the calls on a failed member. */
     void unanswered(SimulatedMember gone) {
         settle();
         calls.removeIf(c -> c.at() == gone);
@@ -272,7 +275,7 @@ final class NodeWorkers {
         return calls.isEmpty();
     }
 
-    /** Whether nothing is left; else it is leased and acknowledged, and what was set aside comes again. */
+    /** Returns whether the queue is empty. If not, leases and acks messages and requeues dead letters. */
     boolean drain(SimulatedMember leader, List<SimulatedMember> askable) {
         QueueFigures figures = leader.core.state().figures(QUEUE);
         if (figures == null) {
@@ -280,7 +283,7 @@ final class NodeWorkers {
         }
         if (!draining) {
             draining = true;
-            held.clear(); // all workers die: their messages come again
+            held.clear(); // all workers die, so their messages are redelivered
             served = nodes.now;
         }
         askable.forEach(this::readAll);
@@ -306,15 +309,15 @@ final class NodeWorkers {
                 + figures.deliveries().dead();
     }
 
-    /** With a live leader nothing stays leased much longer than it should. */
+    /** Checks that, with a live leader, no lease lasts much longer than it should. */
     private void requireEndedLeases(SimulatedMember leader) {
         long time = leader.core.wallClock.millis();
         for (StoredMessage m : leader.core
                 .state()
                 .messages(QUEUE, EnumSet.of(StoredState.LEASED, StoredState.DELAYED), 0, Integer.MAX_VALUE)) {
             if (time - m.until() > ENDS_MILLIS && nodes.now - served > 2 * ENDS_MILLIS * SimulatedNodes.MILLI) {
-                nodes.wrong("lease: its time was up at " + m.until() + ", now it is " + time
-                        + " and nothing came of it: " + m);
+                nodes.wrong(
+                        "lease: expired at " + m.until() + ", now it is " + time + " and it is still pending: " + m);
             }
         }
     }
@@ -328,7 +331,7 @@ final class NodeWorkers {
             @Nullable Double until = promised.get(each.ended());
             if (until != null && each.at() < until - SimulatedNodes.MILLI) {
                 nodes.wrong("lease: " + each.ended() + " was to last until " + until / 1e6
-                        + ", and the message was given" + " out again by " + each.at() / 1e6);
+                        + ", but the message was redelivered by " + each.at() / 1e6);
             }
         }
     }

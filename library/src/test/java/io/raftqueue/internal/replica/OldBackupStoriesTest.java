@@ -6,7 +6,9 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A member got another disk since its backup was taken: the cluster no longer counts the vote of the old one. */
+/**
+ * A member's disk was replaced after its backup was taken, so the cluster no longer counts the old directory's vote.
+ */
 class OldBackupStoriesTest {
     @Test
     void aSurvivorSaysThatTheBackupBesideItHasNoVote() {

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node starts as ever, and the cluster is no longer what its start line or its data say. It becomes ready, or says what is
- * wrong and what to do.
+ * A node restarts as usual, but the cluster no longer matches its command line or its data. The node either becomes
+ * ready or reports the problem and the remedy.
  */
 @Tag("campaign")
 @Timeout(180)
@@ -61,7 +61,7 @@ class OldStartLineStoriesTest {
                         assertThat(String.join("", node.status().notReady())).contains(parts));
     }
 
-    /** Its cluster still calls it each second, so nobody has to bring it in again. */
+    /** The cluster still contacts the node every second, so no new join request is needed. */
     @Test
     void aNodeThatWasBroughtInComesBackWithoutItsData() throws Exception {
         beginWithThree();
@@ -86,7 +86,7 @@ class OldStartLineStoriesTest {
         assertThat(cluster.queue(2).poll()).isEqualTo("kept");
     }
 
-    /** While the third one is away, the fourth comes, the first goes, and the fourth leads. */
+    /** While node 3 is down, node 4 joins, node 1 leaves and node 4 becomes leader. */
     private void changeTheLeaderWithoutTheThird() throws Exception {
         beginWithThree();
         cluster.stop(3);
@@ -136,7 +136,7 @@ class OldStartLineStoriesTest {
         assertThat(cluster.queue(2).poll()).isEqualTo("new");
     }
 
-    /** The cluster does not go on by itself, and each of its nodes says why. */
+    /** The cluster cannot recover automatically, and each node reports why. */
     @Test
     void whoeverIsLeftOfAMajoritySaysWhoseDataIsMissing() throws Exception {
         cluster = ClusterFixture.started(directory, 3);

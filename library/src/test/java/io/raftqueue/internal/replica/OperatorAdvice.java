@@ -2,7 +2,10 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.net.PeerMessage.Admin;
 
-/** The operator reads what members say that cannot go on, and does it. Whoever says nothing helpful is a verdict. */
+/**
+ * Simulates an operator who follows the advice of members that cannot proceed. A stop without useful advice is a
+ * violation.
+ */
 final class OperatorAdvice {
     private static final long AGAIN_NANOS = 5_000 * SimulatedNodes.MILLI;
 
@@ -25,7 +28,7 @@ final class OperatorAdvice {
         }
     }
 
-    /** Only where older copies were put back may a member have to stop: it still holds more than they do. */
+    /** A member may stop only after older backups were restored, when it holds more data than they do. */
     private void heedLastWords(SimulatedMember m) {
         String why = nodes.stops.get(nodes.stops.size() - 1);
         if (why.contains("restored from older copies") && why.contains("start this server with an empty one")) {
@@ -39,7 +42,7 @@ final class OperatorAdvice {
         if (refusal.contains("was restored from an older copy")
                 && refusal.contains("start it with an empty directory")) {
             hands.startEmpty(m);
-        } else if (refusal.contains("remove " + m.name + " first")) { // the copies are of a time before it moved
+        } else if (refusal.contains("remove " + m.name + " first")) { // the backups predate the member's move
             ask(Admin.Kind.REMOVE, m);
         } else if (refusal.contains("join it again") && hands.leaving != m) {
             ask(Admin.Kind.JOIN, m);
