@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A send is acknowledged, the leader is killed in the same breath, and another node is asked at once: exactly that message
- * is there, every time. Three rounds here; {@code -Dqueue.drill.rounds=200} for the long form.
+ * Kills the leader right after a send is acknowledged and immediately reads from another node, which must return
+ * exactly that message. Runs three rounds by default; use {@code -Dqueue.drill.rounds=200} for a long run.
  */
 @Tag("campaign")
 class AckedThenKilledIT {
@@ -43,7 +43,7 @@ class AckedThenKilledIT {
                         .json()
                         .path("messages");
                 assertThat(seen.findValuesAsText("content"))
-                        .as("seen, not taken, %s", as)
+                        .as("browsed, not taken, %s", as)
                         .containsExactly(content);
                 toTheAnswer.addSince(killed);
                 assertThat(cluster.receive(reader)).as(as).isEqualTo(content);

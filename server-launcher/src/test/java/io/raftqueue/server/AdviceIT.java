@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * An operator does what the manual and the log say about damaged logs, lost disks, backup and restore, to the letter. What
- * was acknowledged is there afterwards. If one of these texts changes, so does its test.
+ * Follows the operator instructions in the manual and the log (damaged logs, lost disks, backup and restore) exactly,
+ * and checks that acknowledged messages survive. Update the test whenever one of those instructions changes.
  */
 @Tag("machine")
 class AdviceIT {
@@ -84,7 +84,7 @@ class AdviceIT {
         assertThat(copying.waitFor()).isZero();
     }
 
-    /** "Stop a node, copy its directory (cp -a), start it again." */
+    /** Backs up a node as documented: stop it, copy its directory with {@code cp -a}, and restart it. */
     private void backUp(int node) throws Exception {
         assertThat(cluster.node(node).terminate()).isZero();
         copy(cluster.directory(node), backup(node));
@@ -94,7 +94,10 @@ class AdviceIT {
         assertThat(verify.awaitExit()).as("%s", verify).isZero();
     }
 
-    /** "Put back the newest backups, each as the node that it was. Create an empty file "restored" in each of them." */
+    /**
+     * Restores a node as documented: copy its latest backup into place and create an empty file named {@code restored}
+     * in it.
+     */
     private void putBack(int node) throws Exception {
         copy(backup(node), cluster.directory(node));
         Files.createFile(cluster.directory(node).resolve("restored"));
@@ -112,7 +115,9 @@ class AdviceIT {
         }
     }
 
-    /** "If a majority of the other nodes runs, start this node with an empty one." */
+    /**
+     * A node with a damaged log is restarted with an empty directory while a majority of the other nodes is running.
+     */
     @Test
     void aDamagedLog() throws Exception {
         backUp(0);
@@ -134,7 +139,7 @@ class AdviceIT {
         assertThat(cluster.awaitComplete().drain(0)).isEqualTo(sent);
     }
 
-    /** "Restore after a disaster": one backup beside one survivor. */
+    /** Disaster recovery from one backup and one surviving node. */
     @Test
     void aLostMajority() throws Exception {
         backUp(0);
@@ -155,7 +160,7 @@ class AdviceIT {
         assertThat(cluster.awaitComplete().drain(0)).isEqualTo(sent);
     }
 
-    /** The same without a survivor: consumers remember ids of messages that nobody else knows any more. */
+    /** Disaster recovery without a survivor: consumers remember message ids that the cluster no longer knows. */
     @Test
     void aConsumerThatRemembersIdsMissesNothingAfterARestore() throws Exception {
         backUp(0);
@@ -182,14 +187,14 @@ class AdviceIT {
         send(2, 5);
 
         assertThat(consume(1, done))
-                .as("of those before the backup, none comes again")
+                .as("messages from before the backup are not processed again")
                 .isEqualTo(sent);
         for (int node : List.of(0, 1)) {
             assertThat(cluster.directory(node).resolve("restored")).doesNotExist();
         }
     }
 
-    /** Takes everything, and returns what was not done before. */
+    /** Drains the queue and returns the messages that were not processed before. */
     private List<String> consume(int node, Set<String> done) throws Exception {
         List<String> fresh = new ArrayList<>();
         Answer answer = cluster.node(node).post("/queues/default/receive?max=100", "");
@@ -205,7 +210,7 @@ class AdviceIT {
         return fresh;
     }
 
-    /** Too many backups were put back, and the survivor comes later: it keeps what only it has, until it is asked. */
+    /** Too many backups were restored and the survivor starts later. It must keep the data that only it has. */
     @Test
     void aSurvivorThatComesTooLate() throws Exception {
         backUp(0);
@@ -237,7 +242,10 @@ class AdviceIT {
         assertThat(cluster.awaitComplete().drain(1)).isEqualTo(sent);
     }
 
-    /** "A second cluster": a lost directory was started with -leader while no other member was up. */
+    /**
+     * A node that lost its directory bootstraps a second cluster because it was started with -leader while all other
+     * members were down.
+     */
     @Test
     void aSecondCluster() throws Exception {
         killAll();
@@ -248,7 +256,7 @@ class AdviceIT {
         start(1);
         start(2);
         awaitReady(1);
-        await("it is said")
+        await("the warning is logged")
                 .atMost(NodeProcess.SOON)
                 .until(() -> String.join("\n", cluster.node(0).err()).contains("see \"A second cluster\""));
 
@@ -263,7 +271,7 @@ class AdviceIT {
         assertThat(cluster.awaitComplete().drain(0)).isEqualTo(sent);
     }
 
-    /** "give the node at … another id": the command line of a member was copied. */
+    /** A member's command line was copied, so two nodes have the same id. */
     @Test
     void aCopiedName() throws Exception {
         String line = "-id=%s -dir=./tmp/copy -raddr=localhost:" + processes.freePort() + " -haddr=localhost:"
@@ -278,7 +286,7 @@ class AdviceIT {
         assertThat(cluster.drain(1)).isEqualTo(sent);
     }
 
-    /** "queue log verify" refuses the directory of a running node. */
+    /** {@code queue log verify} rejects the directory of a running node. */
     @Test
     void aLookAtARunningNode() throws Exception {
         NodeProcess verify = processes.start("log verify " + cluster.directory(1));

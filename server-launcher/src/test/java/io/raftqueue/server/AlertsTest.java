@@ -21,9 +21,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** {@code dist/alerts.yml} asks for figures that a node has: a rule on one that it lacks would be silent for ever. */
+/**
+ * Checks that {@code dist/alerts.yml} uses only metrics that a node exports. A rule on a missing metric would never
+ * fire.
+ */
 class AlertsTest {
-    /** A follower has no figure of its own for these. */
+    /** Metrics that only the leader of a multi-node cluster exports. */
     private static final Set<String> ON_LEADERS_OF_MANY = Set.of("raftqueue_member_lag");
 
     private static Set<String> found(String pattern, String text) {
@@ -40,14 +43,14 @@ class AlertsTest {
                 .toList();
     }
 
-    /** The same Prometheus watches other programs, which have an {@code up} and a start time too. */
+    /** The same Prometheus monitors other programs, which also export {@code up} and a start time. */
     @Test
     void noRuleIsAboutOtherPrograms() throws Exception {
         assertThat(expressions().stream().flatMap(expression -> Stream.of(expression.split(" or "))))
                 .allSatisfy(alternative -> assertThat(alternative).contains("raftqueue_"));
     }
 
-    /** Prometheus itself plays the failures in {@code alerts_test.yml}. */
+    /** Runs the failure scenarios in {@code alerts_test.yml} through promtool. */
     @Test
     void eachFailureIsToldByItsRule() throws Exception {
         Process promtool;
@@ -68,7 +71,7 @@ class AlertsTest {
         String expressions = String.join("\n", expressions());
         Set<String> asked = found("\\b((?:raftqueue|process|jvm)_[a-z0-9_]+)", expressions);
         assertThat(asked).hasSizeGreaterThan(10);
-        asked.remove("raftqueue_certificate_days_left"); // only of nodes with certificates
+        asked.remove("raftqueue_certificate_days_left"); // exported only by nodes with certificates
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {
@@ -80,11 +83,11 @@ class AlertsTest {
                     .containsAll(asked.stream()
                             .filter(name -> !ON_LEADERS_OF_MANY.contains(name))
                             .filter(name ->
-                                    !name.equals("raftqueue_http_responses_total")) // this very answer is the first
+                                    !name.equals("raftqueue_http_responses_total")) // this is the first response
                             .toList());
             assertThat(found("(?m)^# TYPE ([a-z0-9_]+)", metrics))
                     .containsAll(asked.stream()
-                            .map(name -> name.replaceFirst("_bucket$", "")) // of a histogram
+                            .map(name -> name.replaceFirst("_bucket$", "")) // histogram suffix
                             .toList());
         }
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code queue backup} of a cluster that serves clients, and {@code queue restore} of it elsewhere. */
+/** Runs {@code queue backup} on a cluster under load, then {@code queue restore} into a new cluster. */
 @Tag("campaign")
 class BackupIT {
     private static final int SENDERS = 40;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Every bad request of bad-input-http.tsv against the real jar; then the node serves as if nothing had been. */
+/** Sends every bad request in bad-input-http.tsv to the real jar, then checks that the node still serves normally. */
 @Tag("slow")
 class BadHttpIT {
     private static final Pattern REPEATED = Pattern.compile("\\{\\{([^*]+)\\*([0-9]+)}");
@@ -31,7 +31,7 @@ class BadHttpIT {
     /** One line of the table. */
     record Row(int number, String method, String path, String headers, String body, List<String> status, String part) {}
 
-    /** Status (or {@code closed}) and the whole answer. */
+    /** The status (or {@code closed}) and the full response. */
     record Outcome(String status, String text) {}
 
     @Test
@@ -53,14 +53,14 @@ class BadHttpIT {
                             && outcome.text().contains("Content-Type: application/problem+json")
                             && outcome.text().contains("\"type\":\"urn:raftqueue:"));
             if (!row.status().contains(outcome.status()) || !explained) {
-                problems.add(
-                        "row " + row.number() + ": wanted " + row.status() + " with '" + part + "' but got " + outcome);
+                problems.add("row " + row.number() + ": expected " + row.status() + " with '" + part + "' but got "
+                        + outcome);
             }
         }
 
         assertThat(problems).isEmpty();
         assertThat(rows).hasSizeGreaterThanOrEqualTo(60);
-        // The first message ever: none of the rows stored one.
+        // This must be the first message: none of the rows stored one.
         var sent = node.post("/send", "{\"content\":\"still here\"}");
         assertThat(sent.messageId()).contains("1");
         assertThat(node.get("/recieve").body()).isEqualTo("{\"Data\":{\"content\":\"still here\"}}\n");
@@ -106,7 +106,7 @@ class BadHttpIT {
                     ? new Outcome(text.substring(9, 12), text)
                     : new Outcome("closed", text);
         } catch (SocketException e) {
-            // Closed while this was still sending.
+            // The server closed the connection while the request was being sent.
             return new Outcome("closed", e.getMessage());
         }
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code queue certs}: what it writes, as other programs read it, and what it says. */
+/** Tests the output of {@code queue certs}, and that other programs accept the files it writes. */
 class CertsCommandTest {
     @TempDir
     Path folder;
@@ -148,7 +148,7 @@ class CertsCommandTest {
                 .isEqualTo(openssl("x509", "-in", node, "-pubkey", "-noout"));
     }
 
-    /** Without queue certs, by the lines of the page. */
+    /** Issues a certificate with the openssl commands from the manual instead of {@code queue certs}. */
     @Test
     void opensslMakesNodesAsThePageSays() throws Exception {
         Prerequisites.require(hasOpenssl(), "openssl");
@@ -210,7 +210,7 @@ class CertsCommandTest {
                                 + dir + "/node03.pem -access=access.txt\n");
     }
 
-    /** As in the first page's cluster on one machine. */
+    /** The single-machine cluster from the README. */
     @Test
     void nodesOnOneMachineGetPortsOfTheirOwn() {
         assertThat(certs("-cluster=shop", "node01=localhost", "node02=localhost")

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Workers hand orders from queue to queue, by an ack that sends, while they crash and nodes are killed: what went in comes out,
- * once. {@code -Dchain.orders=100000 -Dchain.kills=20} for the long form.
+ * Workers pass orders from queue to queue with an atomic ack-and-send while workers crash and nodes are killed. Every
+ * order must reach the last queue exactly once. Use {@code -Dchain.orders=100000 -Dchain.kills=20} for a long run.
  */
 @Tag("campaign")
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
@@ -72,13 +72,13 @@ class ChainIT {
             assertThat(workers).as("seed %d", SEED).allMatch(Thread::isAlive);
             stop.await(200, TimeUnit.MILLISECONDS);
         }
-        stop.await(3, TimeUnit.SECONDS); // whoever crashed had a lease of two: what would be doubled is doubled now
+        stop.await(3, TimeUnit.SECONDS); // leases last 2 s, so any duplicate has appeared by now
         stop.countDown();
         for (Thread worker : workers) {
             worker.join();
         }
         System.out.printf(
-                "%d orders through %d queues, %d crashes of workers, %d of nodes%n",
+                "%d orders through %d queues, %d worker crashes, %d node kills%n",
                 ORDERS, CHAIN.size(), crashes.get(), KILLS);
         assertThat(drained())
                 .as("seed %d", SEED)
@@ -87,7 +87,7 @@ class ChainIT {
         assertThat(crashes).hasPositiveValue();
     }
 
-    /** With keys, so that a batch of unknown outcome can be sent again. */
+    /** Sends with idempotency keys, so that a batch with an unknown outcome can be retried. */
     private void send(int from, int to) throws InterruptedException {
         for (int first = from; first < to; first += 100) {
             StringBuilder batch = new StringBuilder("{\"messages\":[");
@@ -111,7 +111,7 @@ class ChainIT {
                 if (message == null || !message.find()) {
                     stop.await(10, TimeUnit.MILLISECONDS);
                 } else if (random.nextInt(25) == 0) {
-                    crashes.incrementAndGet(); // nobody says anything about it
+                    crashes.incrementAndGet(); // simulated crash: neither ack nor nack
                 } else {
                     String sends = "{\"sends\":[{\"queue\":\"%s\",\"payload\":%s}]}".formatted(to, message.group(1));
                     anywhere(0, "POST", "/queues/" + from + "/deliveries/" + message.group(2) + "/ack", sends);
@@ -122,7 +122,7 @@ class ChainIT {
         }
     }
 
-    /** Asks one node after the other, until one answers that it was done, or never will be. */
+    /** Tries the nodes in turn until one responds with a definite outcome. */
     private Answer anywhere(int expected, String method, String path, String body) throws InterruptedException {
         for (int node = 0; ; node = (node + 1) % 3) {
             Answer answer = once(node, method, path, body);
@@ -137,7 +137,7 @@ class ChainIT {
         }
     }
 
-    /** Null when there was no answer. */
+    /** Returns null if there was no response. */
     private Answer once(int node, String method, String path, String body) {
         try (HttpConnection connection = new HttpConnection(cluster.httpAddress(node))) {
             return connection.exchange(method, path, body, PATIENCE_MILLIS);

@@ -19,12 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients of all three nodes that send numbers, and one that takes, each call noted for the FIFO checker. What a node
- * refuses as not applied (429, 503, 507) must never come out; of what is answered otherwise, or not at all, nothing is
- * known. Nobody repeats a call.
+ * Producers on all three nodes that send numbers, plus one consumer, with every call recorded for the FIFO checker. A
+ * send rejected as not applied (429, 503, 507) must never be delivered. After any other failure, or no response, the
+ * outcome is unknown. Calls are never retried.
  */
 final class CheckedClients implements Closeable {
-    /** Short, so that a client is soon back at work after a fault. */
+    /** Short, so that a client resumes soon after a fault. */
     private static final String DEADLINE = "timeout=2s";
 
     private static final Set<Integer> NOT_APPLIED = Set.of(429, 503, 507);
@@ -37,7 +37,7 @@ final class CheckedClients implements Closeable {
     private final AtomicLong numbers = new AtomicLong();
     private final Map<Integer, Integer> answers = new TreeMap<>();
     private final Deque<Long> lastAcknowledged = new ArrayDeque<>();
-    /** A take's deadline is 2 s. */
+    /** A take times out after 2 s. */
     private final CutOffTakes cutOff = new CutOffTakes(Duration.ofSeconds(5));
 
     private long acknowledged;
@@ -48,10 +48,10 @@ final class CheckedClients implements Closeable {
     }
 
     /**
-     * Starts them.
+     * Starts the clients.
      *
-     * @param perNode senders on each node
-     * @param periodMillis between two sends of one of them
+     * @param perNode the number of senders on each node
+     * @param periodMillis the pause between two sends of one sender
      */
     static CheckedClients start(SeedCluster cluster, int perNode, long periodMillis) {
         var clients = new CheckedClients(cluster);
@@ -93,9 +93,9 @@ final class CheckedClients implements Closeable {
                     .post("/send?" + DEADLINE, SeedCluster.comment(Long.toString(number)))
                     .status();
         } catch (ConnectException e) {
-            return; // nothing was sent to anybody
+            return; // the request was never sent
         } catch (IOException e) {
-            status = 0; // the node went away; it may have stored it before
+            status = 0; // the node went down, possibly after storing the message
         }
         long returned = System.nanoTime();
         synchronized (this) {
@@ -152,7 +152,7 @@ final class CheckedClients implements Closeable {
         return acknowledged;
     }
 
-    /** Acknowledged in the last second. */
+    /** Returns the number of sends acknowledged in the last second. */
     synchronized int acknowledgedPerSecond() {
         long since = System.nanoTime() - TimeUnit.SECONDS.toNanos(1);
         while (!lastAcknowledged.isEmpty() && lastAcknowledged.getFirst() < since) {
@@ -161,7 +161,7 @@ final class CheckedClients implements Closeable {
         return lastAcknowledged.size();
     }
 
-    /** How often each status was answered to a send; 0 is no answer. */
+    /** Returns the number of send responses by status; status 0 means no response. */
     synchronized Map<Integer, Integer> answers() {
         return new TreeMap<>(answers);
     }
@@ -173,7 +173,7 @@ final class CheckedClients implements Closeable {
         }
     }
 
-    /** Stops, takes out everything that waits, and says what is wrong with the history; empty when nothing is. */
+    /** Stops the clients, drains the queue and returns the violations found in the history. */
     List<String> verdictsAfterDraining(int node) throws IOException, InterruptedException {
         stop();
         drain(node);
@@ -182,7 +182,7 @@ final class CheckedClients implements Closeable {
         }
     }
 
-    /** Takes until nothing waits. */
+    /** Takes messages until the queue is empty. */
     void drain(int node) throws IOException, InterruptedException {
         while (true) {
             long called = System.nanoTime();
@@ -200,21 +200,21 @@ final class CheckedClients implements Closeable {
         }
     }
 
-    /** Without waiting: their nodes are gone. */
+    /** Stops the clients without waiting for them, because their nodes are gone. */
     @Override
     public void close() {
         stop.countDown();
         threads.forEach(Thread::interrupt);
     }
 
-    /** Whether the takes that were cut off account for what is missing after draining. */
+    /** Describes whether the interrupted takes account for the messages missing after draining. */
     synchronized String account() {
         return cutOff.toString();
     }
 
     @Override
     public synchronized String toString() {
-        return "%d sends acknowledged, %d taken, %d not yet, %d takes of unknown outcome, answers to sends %s"
+        return "%d sends acknowledged, %d taken, %d outstanding, %d takes with unknown outcome, send statuses %s"
                 .formatted(acknowledged, taken, cutOff.missing(), cutOff.count(), answers);
     }
 }

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Workers that wait by HTTP cost no threads: a crowd of them at one follower, then a message for each. {@code
- * -Dcrowd=10000} makes it a large one.
+ * Checks that long-polling HTTP consumers need no threads: many wait at one follower, then each gets a message. Use
+ * {@code -Dcrowd=10000} for a large run.
  */
 @Tag("campaign")
 @Timeout(240)
@@ -39,7 +39,7 @@ class CrowdIT {
     private final TreeSet<Long> received = new TreeSet<>();
     private int answered;
 
-    /** One client: what it has read of its answer. */
+    /** One client and the part of its response read so far. */
     private static final class Client {
         final ByteBuffer read = ByteBuffer.allocate(1_024);
     }
@@ -60,7 +60,7 @@ class CrowdIT {
                     begin(selector, address);
                 }
                 assertThat(sender.exchange("GET", "/queues", "", 30_000).status())
-                        .isEqualTo(200); // others go on
+                        .isEqualTo(200); // other requests are still served
             }
             long threads = threads(cluster.node(follower).pid());
             System.out.printf("%d clients wait at a follower with %d threads%n", CROWD, threads);
@@ -68,7 +68,8 @@ class CrowdIT {
 
             long alone = p99OfOthersWhile("quiet", sender, selector);
             long beside = p99OfOthersWhile("orders", sender, selector);
-            System.out.printf("others' sends, p99: %d µs, and %d µs while the crowd is served%n", alone, beside);
+            System.out.printf(
+                    "p99 of other sends: %d µs, and %d µs while the waiting clients are served%n", alone, beside);
             while (answered < CROWD) {
                 readAnswers(selector, 1_000);
             }
@@ -79,7 +80,10 @@ class CrowdIT {
         assertThat(received).as("each message once").hasSize(CROWD);
     }
 
-    /** Sends a message for each of the crowd to a queue, and after every tenth one to a queue of its own, which is timed. */
+    /**
+     * Sends one message per waiting client to the queue. After every tenth, times a send to a separate queue; returns
+     * the p99.
+     */
     private long p99OfOthersWhile(String queue, HttpConnection sender, Selector selector) throws IOException {
         long[] micros = new long[CROWD / 10];
         for (int sent = 0; sent < CROWD; sent++) {
@@ -122,7 +126,7 @@ class CrowdIT {
             ByteBuffer read = ((Client) key.attachment()).read;
             int count = ((SocketChannel) key.channel()).read(read);
             String text = new String(read.array(), 0, read.position(), StandardCharsets.US_ASCII);
-            assertThat(count).as("an answer that ended early: %s", text).isNotNegative();
+            assertThat(count).as("truncated response: %s", text).isNotNegative();
             if (text.endsWith("]}\n")) {
                 assertThat(text).startsWith("HTTP/1.1 200");
                 Matcher id = ID.matcher(text);

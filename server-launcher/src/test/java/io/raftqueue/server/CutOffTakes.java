@@ -13,18 +13,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Of a take that was cut off nobody knows whether it removed a message. Each may have cost one, but not any one: that which
- * was at the head while the take went on. So a message that was acknowledged and never came out needs a take of its own,
- * which began before anything that was sent later was out, and not long before what was sent earlier was asked for. The
- * same holds for one that came out late: the node had removed it in its turn for a caller who was told that the outcome is
- * unknown, and gave it to the next caller.
+ * Explains missing and late messages by takes that were interrupted. It is unknown whether an interrupted take removed
+ * a message. Each may have removed one, but only the one at the head of the queue while the take was in flight. So
+ * every acknowledged message that was never delivered needs its own interrupted take, which started before any later
+ * message was delivered and not long before the earlier messages were requested. The same holds for a message delivered
+ * late: the node removed it in order for a caller who was told that the outcome is unknown, and gave it to the next
+ * caller.
  *
- * <p>A caller who gave up, and has heard that nothing was removed, costs no message. What was taken for him goes to another
- * caller or back to its old place, so it may come out late, and be in no answer while it is on its way. Until he has heard
- * that, his process may be killed, and the message with it: then his take counts as cut off.
+ * <p>A caller that abandoned its take and was told that nothing was removed loses no message. A message taken on its
+ * behalf goes to another caller or back to its old position, so it may be delivered late and is invisible in the
+ * meantime. If the caller's process is killed before that confirmation, the message may be lost with it, and the take
+ * counts as interrupted.
  */
 public final class CutOffTakes {
-    /** A busy machine has put back by then what was taken for a caller who gave up. */
+    /** Time within which even a busy machine requeues a message taken for an abandoned call. */
     private static final long ON_ITS_WAY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record Interval(long from, long to) {}
@@ -33,7 +35,7 @@ public final class CutOffTakes {
 
     private final Map<Long, Interval> sends = new HashMap<>();
     private final Map<Long, Interval> takes = new HashMap<>();
-    /** In the order in which they were told, a message that came out twice included. */
+    /** Deliveries in the order they were recorded, including duplicates. */
     private final List<Taken> out = new ArrayList<>();
 
     private final List<Long> cutOff = new ArrayList<>();
@@ -41,7 +43,9 @@ public final class CutOffTakes {
     private final List<Interval> empties = new ArrayList<>();
     private final long workedAtNanos;
 
-    /** @param workedAt how long after the call a node may still append it: its deadline, and some more for the clock */
+    /**
+     * @param appendWindow how long after a call a node may still append it: its timeout plus a margin for the clock
+     */
     public CutOffTakes(Duration workedAt) {
         this.workedAtNanos = workedAt.toNanos();
     }
@@ -60,7 +64,7 @@ public final class CutOffTakes {
         cutOff.add(called);
     }
 
-    /** A take that was cancelled, or answered with "not applied". */
+    /** Records a take that was cancelled or rejected as not applied. */
     public void gaveUp(long called, long returned) {
         givenUp.add(new Interval(called, returned + ON_ITS_WAY_NANOS));
     }
@@ -79,7 +83,7 @@ public final class CutOffTakes {
                 .count();
     }
 
-    /** The acknowledged messages that never came out and that no cut-off take can have removed. */
+    /** Returns the acknowledged messages that were never delivered and that no interrupted take can have removed. */
     public List<Long> unexplained() {
         Map<Long, Long> explained = explained();
         return sends.keySet().stream()
@@ -89,8 +93,8 @@ public final class CutOffTakes {
     }
 
     /**
-     * What is wrong with a history whose queue was drained at the end: tells the checker, who has heard the rest, of what
-     * was taken, and adds what counting the cut-off takes does not show.
+     * Returns the violations in a history whose queue was drained at the end. Reports the takes to the checker, which
+     * has already recorded everything else, and adds the losses that merely counting interrupted takes would miss.
      */
     public List<String> verdicts(FifoChecker history) {
         tell(history, explained(true));
@@ -101,7 +105,7 @@ public final class CutOffTakes {
         return verdicts;
     }
 
-    /** The same where messages are left in the queue: of what did not come out, nothing can be said. */
+    /** Returns the violations in a history whose queue was not drained, so undelivered messages prove nothing. */
     public List<String> verdictsUndrained(FifoChecker history) {
         tell(history, explained(false));
         for (int i = missing(); i > 0; i--) {
@@ -110,7 +114,10 @@ public final class CutOffTakes {
         return history.verdicts();
     }
 
-    /** What a cut-off take removed, and its node gave to a later caller, left the queue when that take went on. */
+    /**
+     * Reports the takes to the checker. A message that an interrupted take removed and a later caller received left the
+     * queue during the interrupted take.
+     */
     private void tell(FifoChecker history, Map<Long, Long> removedBy) {
         for (Taken taken : out) {
             Interval take = taken.take();
@@ -132,7 +139,7 @@ public final class CutOffTakes {
         }
     }
 
-    /** The messages that are missing or came out late, with the call that was cut off or given up and may have removed them. */
+    /** Maps each missing or late message to the interrupted or abandoned call that may have removed it. */
     public Map<Long, Long> explained() {
         return explained(true);
     }
@@ -151,7 +158,7 @@ public final class CutOffTakes {
         return explained;
     }
 
-    /** Each call may be why for one of these messages. */
+    /** Matches each call to at most one of these messages. */
     private static void explain(
             List<Long> calls, Set<Long> messages, Map<Long, Interval> windows, Map<Long, Long> explained) {
         for (long call : calls.stream().sorted().toList()) {
@@ -167,7 +174,7 @@ public final class CutOffTakes {
         }
     }
 
-    /** Asked for when something that was sent later was out already. */
+    /** Returns the messages whose take started after a later message had already been delivered. */
     private Set<Long> late() {
         var outAfter = new TreeMap<Long, Long>();
         sends.entrySet().stream()
@@ -191,7 +198,7 @@ public final class CutOffTakes {
                 .collect(Collectors.toSet());
     }
 
-    /** When the take that removed this message was called. */
+    /** Returns the interval in which the take that removed this message must have been called. */
     private Interval window(Interval send, Set<Long> late) {
         long from = send.from();
         long to = Long.MAX_VALUE;
@@ -209,7 +216,8 @@ public final class CutOffTakes {
 
     @Override
     public String toString() {
-        return "%d acknowledged and not out, %d late; %d takes cut off, each may be why for one; unexplained: %s"
+        return ("%d acknowledged but not delivered, %d late; %d interrupted takes, each of which may explain one;"
+                        + " unexplained: %s")
                 .formatted(missing(), late().size(), count(), unexplained());
     }
 }

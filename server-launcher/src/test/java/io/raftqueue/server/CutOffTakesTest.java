@@ -15,7 +15,7 @@ class CutOffTakesTest {
         return TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    /** Sent one a second; taken, but for the missing one, one a second from the hundredth on. */
+    /** Sends one message per second, and from second 100 takes one per second, except for the missing one. */
     private void history(long messages, long missing) {
         for (long m = 0; m < messages; m++) {
             takes.sent(m, seconds(m), seconds(m) + 1);
@@ -33,7 +33,7 @@ class CutOffTakesTest {
         assertThat(takes.unexplained()).isEmpty();
     }
 
-    /** They may be in the queue still, or a take that was cut off before the queue was found empty removed them. */
+    /** They may still be in the queue, or a take interrupted before the queue was found empty may have removed them. */
     @Test
     void ofWhatDidNotComeOutOfAQueueThatWasNotDrainedNothingIsSaid() {
         history(50, 20);
@@ -111,7 +111,7 @@ class CutOffTakesTest {
         assertThat(takes.explained()).containsExactly(Map.entry(20L, seconds(120)));
     }
 
-    /** What was taken for who gave up is in no answer while it is on its way back. */
+    /** A message taken for an abandoned call is invisible until it is requeued. */
     @Test
     void anotherCallerMayMeanwhileFindNothing() {
         var checker = new FifoChecker();

@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The directory that the jar left behind is damaged, in one place each time, and started from: either every message comes
- * out as it was sent, or the node says which file is damaged and serves nothing wrong. 40 damages here, {@code
- * -Dqueue.damages=200} for the long form.
+ * Corrupts a data directory written by the jar, in one place at a time, and starts a node from it. Either every message
+ * is delivered intact, or the node names the damaged file and serves no wrong data. Runs 40 cases by default; use
+ * {@code -Dqueue.damages=200} for a long run.
  */
 @Tag("machine")
 class DamagedDirectoryIT {
@@ -32,7 +32,7 @@ class DamagedDirectoryIT {
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    /** So many of those that are refused are given to the jar as well: a JVM for each takes its time. */
+    /** Number of rejected directories that are also tested with the jar. Small, because each needs a new JVM. */
     private static final int BY_THE_JAR = 3;
 
     @RegisterExtension
@@ -70,7 +70,7 @@ class DamagedDirectoryIT {
                 refused++;
                 assertThat(refusal).as(story).contains(copy.toString());
                 assertThat(report.whole())
-                        .as("verify sees it too: %s: %s", story, refusal)
+                        .as("verify detects it too: %s: %s", story, refusal)
                         .isFalse();
                 assertThat(report.lines())
                         .as(story)
@@ -86,12 +86,12 @@ class DamagedDirectoryIT {
             Processes.delete(copy);
         }
         System.out.printf(
-                "%d damages: %d refused with file and place, %d without any effect on what is served%n",
+                "%d corruptions: %d rejected with file and offset, %d without effect on the served " + "messages%n",
                 DAMAGES, refused, harmless);
         assertThat(refused).isGreaterThan(DAMAGES / 3);
     }
 
-    /** Written by the jar: several segments, a snapshot, messages taken and waiting. */
+    /** Uses the jar to write a directory with several segments, a snapshot, and both taken and waiting messages. */
     private Path stoppedNode() throws Exception {
         NodeProcess node = processes.start("-leader -id=node01 -dir=./node01 -raddr=localhost:%d -haddr=localhost:%d"
                 .formatted(processes.freePort(), processes.freePort()));
@@ -142,7 +142,7 @@ class DamagedDirectoryIT {
                     bytes.seek(at);
                     bytes.write(flipped);
                 }
-                case TORN_TAIL -> { // the last of what is used is as if it had not been written
+                case TORN_TAIL -> { // as if the last bytes had never been written
                     at = Math.max(0, used - 1 - random.nextInt(4096));
                     bytes.seek(at);
                     bytes.write(new byte[(int) (used - at)]);
@@ -157,7 +157,7 @@ class DamagedDirectoryIT {
         return "%s of %s at %d of %d".formatted(damage, file.getFileName(), at, used);
     }
 
-    /** Not the reserve nor what is written ahead: there is nothing in them. */
+    /** Returns the files with content, which excludes the reserve and preallocated files. */
     private static List<Path> files(Path directory) throws IOException {
         try (Stream<Path> all = Files.list(directory)) {
             List<Path> used = new ArrayList<>();
@@ -170,7 +170,7 @@ class DamagedDirectoryIT {
         }
     }
 
-    /** Up to the last byte that is not zero. */
+    /** Returns the length up to the last non-zero byte. */
     private static long used(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         int used = bytes.length;
@@ -180,7 +180,10 @@ class DamagedDirectoryIT {
         return used;
     }
 
-    /** Empty when all came out as it was sent, else the words of the refusal; anything else is an error here. */
+    /**
+     * Returns an empty string if all messages were served intact, otherwise the error messages of the rejection. Any
+     * other outcome fails the test.
+     */
     private String serveOrRefuse(Path directory, String story) throws Exception {
         try {
             assertThat(served(directory)).as(story).isEqualTo(sent);

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What the files in {@code dist} need besides themselves is in their own instructions. */
+/** Checks that the files in {@code dist} are consistent and document their prerequisites. */
 class DistTest {
     static String file(String name) throws IOException {
         return Files.readString(Path.of("dist", name));
@@ -31,7 +31,9 @@ class DistTest {
                 .contains("docker rm node01");
     }
 
-    /** As systemd and Docker give them to the node; the host names are of no machine here, so nothing asks for them. */
+    /**
+     * Uses the variables as systemd and Docker pass them. The host names do not exist here, so nothing resolves them.
+     */
     @Test
     void whatIsShippedLetsInOnlyMembersAndClients() throws Exception {
         Map<String, String> unit = variables(file("raftqueue.env"), "(?m)^(RAFTQUEUE_[A-Z_]+)=(\\S+)$");
@@ -49,7 +51,7 @@ class DistTest {
         assertThat(Settings.of(new Flags(), image).protection().closesRaft()).isTrue();
     }
 
-    /** Each line that they give to the jar is a command, and each variable one that it reads. */
+    /** Every command line they pass to the jar is valid, and every variable is one that it reads. */
     @Test
     void backupsAreMadeByCommandsThatExist() throws Exception {
         for (String name : List.of("raftqueue-backup.service", "backup-cronjob.yaml")) {
@@ -68,12 +70,12 @@ class DistTest {
                 .isEmpty();
     }
 
-    /** As the image gives them to every container. */
+    /** Returns the environment variables that the image sets for every container. */
     static Map<String, String> variablesOfTheImage() throws IOException {
         return variables(file("Dockerfile"), "(?m)^(?:ENV)? +(RAFTQUEUE_[A-Z_]+)=(\\S+)");
     }
 
-    /** The flags of the JVM in every container. */
+    /** Returns the JVM flags that the image uses for every container. */
     static List<String> flagsOfTheImage() throws IOException {
         Matcher line = Pattern.compile("(?m)^ENTRYPOINT \\[\"java\", (.+), \"-jar\", \"/opt/queue.jar\"]$")
                 .matcher(file("Dockerfile"));
@@ -84,7 +86,7 @@ class DistTest {
                 .split(", "));
     }
 
-    /** It asks the nodes of the other file, and trusts their authority. */
+    /** The backup job connects to the StatefulSet's nodes and trusts their CA. */
     @Test
     void theBackupsOnKubernetesAreThoseOfTheStatefulSet() throws Exception {
         JsonNode pod = KubernetesFile.read("backup-cronjob.yaml")
@@ -111,7 +113,7 @@ class DistTest {
         return variables;
     }
 
-    /** Each refers to the others by names and labels, which Kubernetes does not compare. */
+    /** The objects refer to each other by names and labels, which Kubernetes does not validate. */
     @Test
     void thePartsOfTheStatefulSetFindEachOther() throws Exception {
         var file = KubernetesFile.read("statefulset.yaml");
@@ -141,7 +143,7 @@ class DistTest {
                 .containsExactlyElementsOf(names);
     }
 
-    /** With a DynamicUser, /var/lib/raftqueue is a link, and a backup of it has no data. */
+    /** With DynamicUser, /var/lib/raftqueue is a symbolic link, and a backup of it contains no data. */
     @Test
     void theServiceKeepsItsDataInARealDirectory() throws Exception {
         String unit = file("raftqueue.service");

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node that cannot write any more says so, stays up for ten seconds so that it is seen, and exits 1. */
+/**
+ * A node that can no longer write reports the failure, stays up for ten seconds so that monitoring sees it, and exits
+ * with 1.
+ */
 class FailedNodeIT {
     @RegisterExtension
     final Processes processes = new Processes();
@@ -34,12 +37,12 @@ class FailedNodeIT {
         assertThat(node.get("/livez").body()).isNotEmpty();
         assertThat(node.awaitExit()).isEqualTo(1);
         assertThat(Duration.ofNanos(System.nanoTime() - fails))
-                .as("time to see it in")
+                .as("time for monitoring to see the failure")
                 .isGreaterThan(Duration.ofSeconds(9));
         assertThat(node.err()).anyMatch(line -> line.contains("node01 stopped: "));
     }
 
-    /** No file of the process may grow or be written beyond its first byte. */
+    /** Makes every write beyond the first byte of a file fail in this process. Returns whether that worked. */
     private static boolean everyWriteFails(NodeProcess node) throws InterruptedException {
         try {
             return new ProcessBuilder("prlimit", "--fsize=1:1", "--pid=" + node.pid())

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * How long sends stand still when a node goes: from kill -9 of the leader to the first acknowledged send and with the leader
- * frozen. Three failovers here; {@code -Dqueue.failovers=10} for the long form.
+ * Measures the failover time, from killing or freezing the leader to the first acknowledged send. Runs three failovers
+ * by default; use {@code -Dqueue.failovers=10} for a long run.
  */
 @Tag("campaign")
 class FailoverIT {
@@ -19,13 +19,16 @@ class FailoverIT {
 
     private static final int FREEZES = FAILOVERS > 3 ? FAILOVERS : 1;
 
-    /** The bounds are those of an idle machine with this, else they allow for a busy one. */
+    /** Whether to use the bounds for an idle machine instead of those for a busy one. */
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
 
     @RegisterExtension
     final Processes processes = new Processes();
 
-    /** Sends through this node until one is acknowledged, each attempt bounded. @return milliseconds */
+    /**
+     * Retries a send through this node, with a timeout per attempt, and returns the milliseconds until it is
+     * acknowledged.
+     */
     private static long millisToAck(SeedCluster cluster, int node, String content) throws Exception {
         long began = System.nanoTime();
         int status;
@@ -73,7 +76,7 @@ class FailoverIT {
             cluster.node(leader).freeze();
             timings.add(millisToAck(cluster, (leader + 1 + i % 2) % 3, sent.get(i)));
             cluster.node(leader).thaw();
-            await("it follows")
+            await("the old leader becomes a follower")
                     .atMost(NodeProcess.SOON)
                     .until(() -> cluster.node(leader).stat("state").equals("Follower"));
         }

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The disk of one live node answers with errors, or with halves of writes, while clients of all three go on. One error for
- * each role here, {@code -Dqueue.disks=all} for every one. Needs Linux and cc.
+ * The disk of one running node returns errors or short writes while clients use all three nodes. Tests one error per
+ * role by default; use {@code -Dqueue.disks=all} for all. Requires Linux and cc.
  */
 @Tag("machine")
 class FaultyDiskIT {
@@ -60,7 +60,7 @@ class FaultyDiskIT {
 
     private void awaitSends(int more) {
         long before = clients.acknowledged();
-        await("sends work").atMost(NodeProcess.SOON).until(() -> clients.acknowledged() > before + more);
+        await("sends succeed").atMost(NodeProcess.SOON).until(() -> clients.acknowledged() > before + more);
     }
 
     private void endsAloneAndClearly(ToIntFunction<SeedCluster> whose, Error error) throws Exception {
@@ -69,7 +69,7 @@ class FaultyDiskIT {
         NodeProcess failing = cluster.node(node);
         error.begin.accept(disks.get(node));
 
-        await("it says that it failed").atMost(NodeProcess.SOON).untilAsserted(() -> {
+        await("the node reports its failure").atMost(NodeProcess.SOON).untilAsserted(() -> {
             assertThat(failing.get("/readyz").status()).isEqualTo(503);
             assertThat(failing.get("/readyz").body()).contains("failed: ").contains("Input/output error");
         });
@@ -114,7 +114,7 @@ class FaultyDiskIT {
         disks.forEach(FaultyDisk::shortWrites);
         awaitSends(300);
         for (int node = 0; node < 3; node++) {
-            // Long enough that new segments are made of short writes too.
+            // Large enough that new segments are also created with short writes.
             for (int i = 0; i < 15; i++) {
                 assertThat(cluster.node(node)
                                 .post("/queues/bulk/messages", "x".repeat(300_000))
@@ -132,7 +132,7 @@ class FaultyDiskIT {
         cluster.awaitComplete();
         awaitSends(100);
         assertThat(clients.verdictsAfterDraining(1)).as("%s", clients).isEmpty();
-        System.out.println("short writes, killed, started again: " + clients);
+        System.out.println("short writes, killed, restarted: " + clients);
         assertThat(disks)
                 .allSatisfy(disk -> assertThat(disk.count(Count.SHORTENED_WRITES))
                         .as("%s", disk)

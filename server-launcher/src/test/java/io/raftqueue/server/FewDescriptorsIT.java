@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A process may open 1,024 files where nobody has changed that, and clients' connections are such. */
+/** By default a process may open 1,024 file descriptors, and client connections count against that limit. */
 @Tag("machine")
 class FewDescriptorsIT {
     private static final int DESCRIPTORS = 1_024;
     private static final int SILENT = 2_500;
 
-    /** A quarter is for the log and the other members, whoever comes. */
+    /** A quarter is reserved for the log and the other members, however many clients connect. */
     private static final int MOST = DESCRIPTORS * 3 / 4;
 
     @RegisterExtension
@@ -35,7 +35,7 @@ class FewDescriptorsIT {
 
     @Test
     void aBurstOfSilentConnectionsLeavesEnoughForTheLog() throws Exception {
-        assumeTrue(Files.exists(Path.of("/proc/self/fd")), "only Linux shows them");
+        assumeTrue(Files.exists(Path.of("/proc/self/fd")), "only Linux lists open descriptors");
         int http = processes.freePort();
         var fewDescriptors = new Launch(
                 List.of("sh", "-c", "ulimit -n " + DESCRIPTORS + " && exec \"$0\" \"$@\""),
@@ -63,12 +63,12 @@ class FewDescriptorsIT {
                 client.connect(new InetSocketAddress("localhost", http));
                 silent.add(client);
             }
-            // By a new connection: the one from before is idle for longest, and may be closed under the request.
+            // Use a new connection: the earlier one has been idle the longest and may be closed during the request.
             var sent = new NodeClient(NodeProcess.SOON)
                     .post(new HostPort("localhost", http), "/send", SeedCluster.comment("meanwhile"));
             assertThat(sent.status()).isEqualTo(201);
             System.out.printf(
-                    "%d silent connections and a send after %d ms%n",
+                    "%d idle connections and a send after %d ms%n",
                     SILENT, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
         } finally {
             over.set(true);
@@ -78,7 +78,7 @@ class FewDescriptorsIT {
             }
         }
 
-        System.out.println("open files at most: " + most.get(0));
+        System.out.println("peak open files: " + most.get(0));
         assertThat(most).singleElement().matches(open -> open > DESCRIPTORS / 4 && open <= MOST);
         assertThat(node.complaints()).isEmpty();
     }
@@ -89,7 +89,7 @@ class FewDescriptorsIT {
             try (Stream<Path> open = Files.list(descriptors)) {
                 found = Math.max(found, open.count());
             } catch (IOException e) {
-                throw new IllegalStateException("the node is gone", e);
+                throw new IllegalStateException("the node has exited", e);
             }
         }
         most.add(found);

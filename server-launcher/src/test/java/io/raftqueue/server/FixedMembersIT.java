@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Three nodes that know each other by -members: the same list on each, neither -leader nor -paddr. */
+/** Three nodes configured with the same -members list, without -leader or -paddr. */
 class FixedMembersIT {
     private static final int MESSAGES = 50;
 

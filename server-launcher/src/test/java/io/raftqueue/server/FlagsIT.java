@@ -27,11 +27,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Every wrong command line, environment and directory of bad-input-flags.tsv. Those that open a directory, and the first
- * one of each exit code, run the real jar; a JVM for each of the others would take a minute, and say the same.
+ * Tests every invalid command line, environment and directory in bad-input-flags.tsv. Rows that open a directory, and
+ * the first row of each exit code, run the real jar. The rest run in-process, because a JVM for each would take a
+ * minute and give the same result.
  */
 class FlagsIT {
-    /** Rows at once; many are a JVM. */
+    /** Number of rows run concurrently; many of them start a JVM. */
     private static final int PARALLEL = 2;
 
     @RegisterExtension
@@ -42,7 +43,7 @@ class FlagsIT {
     /** One line of the table. */
     record Row(int number, String arguments, Map<String, String> environment, int exitCode, String substring) {}
 
-    /** How a command line ended, and what it said. */
+    /** The exit code and output of a command. */
     private record Ended(int exitCode, List<String> out, List<String> err) {}
 
     @Test
@@ -139,7 +140,7 @@ class FlagsIT {
             problems.add("row " + row.number() + ": '" + substring + "' is missing: " + ended);
         }
         if (ended.exitCode() == CommandFailure.RUNTIME && ended.err().size() != 1) {
-            problems.add("row " + row.number() + ": a failure is one line: " + ended);
+            problems.add("row " + row.number() + ": a failure must be one line: " + ended);
         }
         if (ended.exitCode() == CommandFailure.USAGE
                 && ended.err().stream().noneMatch(l -> l.startsWith("Usage: queue"))) {

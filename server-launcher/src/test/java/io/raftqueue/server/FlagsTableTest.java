@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The page's table of flags is the usage text. */
+/** Checks that the manual's table of flags matches the usage text. */
 class FlagsTableTest {
     private static final Pattern DEFAULT = Pattern.compile(" Default: (.*)\\.$");
 

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** The look whether an address is free, before the node is begun that will listen there. */
+/** Tests the check that an address is free, which runs before the node starts listening on it. */
 class FreeAddressTest {
     @Test
     void nobodyIsLetInAndThrownOutByALook() throws Exception {
@@ -28,7 +28,7 @@ class FreeAddressTest {
             while (!over.get()) {
                 try (var socket = new Socket()) {
                     socket.setReuseAddress(true);
-                    socket.bind(from); // or the system might choose the very port that is looked at
+                    socket.bind(from); // otherwise the OS might pick the port under test
                     socket.connect(to);
                     connections++;
                 } catch (ConnectException refused) {

@@ -23,9 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The disks of live nodes fill up under load and are freed again: just below the watermark, or to the last block. No send
- * is acknowledged that a majority has not on disk, takes go on, no process ends, and sends go on when there is room. Some
- * of the cases here, {@code -Dqueue.disks=all} for every one. Needs root, loop devices and python3.
+ * Fills the disks of running nodes under load, to just below the watermark or to the last block, and frees them again.
+ * No send is acknowledged unless a majority has it on disk, takes continue, no process exits, and sends resume once
+ * there is free space. Runs some cases by default; use {@code -Dqueue.disks=all} for all. Requires root, loop devices
+ * and python3.
  */
 @Tag("machine")
 class FullDiskIT {
@@ -80,10 +81,10 @@ class FullDiskIT {
 
     private void awaitSends() {
         long before = clients.acknowledged();
-        await("sends work").atMost(NodeProcess.SOON).until(() -> clients.acknowledged() > before + 100);
+        await("sends succeed").atMost(NodeProcess.SOON).until(() -> clients.acknowledged() > before + 100);
     }
 
-    /** From every node; and from then on nothing is acknowledged. */
+    /** Waits until every node rejects sends, and checks that nothing is acknowledged afterwards. */
     private void awaitRefusals() throws InterruptedException {
         await("507 on every node").atMost(NodeProcess.SOON).untilAsserted(() -> {
             for (int node = 0; node < 3; node++) {
@@ -92,7 +93,7 @@ class FullDiskIT {
                 assertThat(answer.body()).contains("urn:raftqueue:not-applied:storage-full");
             }
         });
-        pass(4_000); // sends that waited since before are answered
+        pass(4_000); // let sends that were already in flight complete
         long acknowledged = clients.acknowledged();
         pass(2_000);
         assertThat(clients.acknowledged()).as("nothing is acknowledged").isEqualTo(acknowledged);
@@ -102,12 +103,15 @@ class FullDiskIT {
         new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
     }
 
-    /** All nodes are still those that were started, agree, and hold what was acknowledged; then their logs are whole. */
+    /**
+     * Checks that the original processes are still running, agree, and hold all acknowledged messages, and that their
+     * logs are intact.
+     */
     private void finish() throws Exception {
         awaitSends();
         assertThat(clients.verdictsAfterDraining(2)).as("%s", clients).isEmpty();
         System.out.println(clients);
-        await("all have applied the same")
+        await("all nodes have the same applied index")
                 .atMost(NodeProcess.SOON)
                 .until(() -> applied().size() == 1);
         for (int node = 0; node < 3; node++) {
@@ -130,7 +134,7 @@ class FullDiskIT {
         return indexes;
     }
 
-    /** Half a megabyte in each message; returns the statuses that were answered. */
+    /** Sends messages of half a megabyte and returns the response statuses. */
     private Set<Integer> sendBulk(int megabytes, List<Integer> nodes) throws IOException, InterruptedException {
         var statuses = new TreeSet<Integer>();
         for (int i = 0; i < 2 * megabytes; i++) {
@@ -154,7 +158,7 @@ class FullDiskIT {
         awaitSends();
         NodeProcess fullNode = cluster.node(full);
         for (String path : List.of("/queues/bulk/messages", "/queues/bulk/receive")) {
-            await("refused on the full one, and known to be not applied").untilAsserted(() -> {
+            await("the full node rejects the request as not applied").untilAsserted(() -> {
                 Answer answer = fullNode.post(path + "?timeout=1s", "x");
                 assertThat(answer.status()).as("%s", answer).isEqualTo(507);
                 assertThat(answer.body()).contains("urn:raftqueue:not-applied:storage-full");
@@ -162,14 +166,14 @@ class FullDiskIT {
         }
         assertThat(fullNode.get("/readyz").status()).isEqualTo(503);
         disks.get(full).free();
-        await("it catches up")
+        await("the node catches up")
                 .atMost(NodeProcess.SOON)
                 .untilAsserted(
                         () -> assertThat(fullNode.get("/readyz").status()).isEqualTo(200));
         finish();
     }
 
-    /** Another one, which has room, leads; sends go on from every node. */
+    /** A node with free space takes over, and sends succeed on every node. */
     @ParameterizedTest
     @MethodSource("levels")
     @EnabledIfSystemProperty(named = SELECTION, matches = "all")
@@ -178,8 +182,8 @@ class FullDiskIT {
         int full = cluster.leader();
         fill(List.of(full), level);
 
-        // Some seconds it keeps the role and hopes for room.
-        await("another one leads").atMost(NodeProcess.SOON).until(() -> cluster.leader() != full);
+        // The leader keeps its role for a few seconds in case space is freed.
+        await("another node is leader").atMost(NodeProcess.SOON).until(() -> cluster.leader() != full);
         assertThat(sendBulk(1, ALL)).containsExactly(201);
         awaitSends();
         disks.get(full).free();
@@ -216,7 +220,7 @@ class FullDiskIT {
         finish();
     }
 
-    /** Nobody frees anything: what was taken out gives its own room back. */
+    /** No space is freed externally: draining the queue must release it. */
     @Test
     @EnabledIfSystemProperty(named = SELECTION, matches = "all")
     void allThreeAreFullOfMessagesAndDrained() throws Exception {
@@ -233,7 +237,7 @@ class FullDiskIT {
         finish();
     }
 
-    /** The leader and its disk are gone: what was acknowledged is on the two full ones. */
+    /** The leader and its disk are lost, so the two full followers must hold all acknowledged messages. */
     @Test
     void whatWasAcknowledgedIsOnTheFullFollowers() throws Exception {
         startCluster();
@@ -244,7 +248,7 @@ class FullDiskIT {
 
         cluster.node(leader).kill();
         int other = (leader + 1) % 3;
-        await("another one leads")
+        await("another node is leader")
                 .atMost(NodeProcess.SOON)
                 .until(() -> List.of(SeedCluster.id(other), SeedCluster.id((leader + 2) % 3))
                         .contains(cluster.node(other).stat("leader")));

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Clients that idle, never finish, send far too much or hang up do not slow the others down. Usual and hostile times take
- * turns, and their medians are compared. The bounds allow for a busy machine; {@code -Dqueue.strict=true} asks for those
- * of an idle one.
+ * Checks that clients that idle, never finish, send oversized bodies or disconnect do not slow down the others. Normal
+ * and hostile periods alternate, and their median rates are compared. The bounds allow for a busy machine;
+ * {@code -Dqueue.strict=true} selects those for an idle one.
  */
 @Tag("campaign")
 class HostileClientsIT {
@@ -31,7 +31,7 @@ class HostileClientsIT {
 
     private final CountDownLatch never = new CountDownLatch(1);
 
-    /** Is bad to a server for one turn; called again and again until it is over. */
+    /** One kind of client misbehaviour, called repeatedly for the duration of a period. */
     private interface Hostility {
         void goOn(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException;
     }
@@ -74,7 +74,7 @@ class HostileClientsIT {
         meanwhile.sort(null);
         System.out.printf("%s: %.0f/s, without %.0f/s%n", what, meanwhile.get(TURNS / 2), usual.get(TURNS / 2));
         assertThat(meanwhile.get(TURNS / 2))
-                .as("sends a second beside %s; usually %s", what, usual)
+                .as("sends per second with %s; baseline %s", what, usual)
                 .isGreaterThan(usual.get(TURNS / 2) * LEAST);
     }
 

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code queue status} says when a node does not let it in, or it does not trust the node: each with its cure. */
+/**
+ * Checks that {@code queue status} names the cause and the remedy when a node rejects it or it does not trust the node.
+ */
 class HttpsTroubleTest {
     @TempDir
     Path folder;

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A leader that is cut off from both followers, while clients still reach it: it acknowledges nothing and answers no read,
- * from the first moment to the last, through no path. (Figures that say what this node knows may answer: {@code /stats},
- * {@code /metrics}, {@code GET /queues}.) Four seconds here; {@code -Dqueue.drill.seconds=30} for the long form. Needs root.
+ * A leader that is partitioned from both followers but reachable by clients must never acknowledge a write or serve a
+ * read through any API. Local stats ({@code /stats}, {@code /metrics}, {@code GET /queues}) are exempt. Runs for four
+ * seconds by default; use {@code -Dqueue.drill.seconds=30} for a long run. Requires root.
  */
 @Tag("machine")
 class IsolatedLeaderIT {
@@ -41,7 +41,7 @@ class IsolatedLeaderIT {
         Answer to(NodeProcess node) throws Exception;
     }
 
-    /** Sends to the isolated node, and what it said of each. */
+    /** The response status of each send to the isolated node. */
     private final Map<String, Integer> sends = new ConcurrentHashMap<>();
 
     private final AtomicInteger numbers = new AtomicInteger();
@@ -90,20 +90,23 @@ class IsolatedLeaderIT {
             List<String> answered = askForAWhile(cluster, leader, expected);
             lab.heal();
 
-            assertThat(answered).as("answered by an isolated leader").isEmpty();
-            assertThat(sends).as("it was asked").isNotEmpty();
+            assertThat(answered).as("served by an isolated leader").isEmpty();
+            assertThat(sends).as("sends were attempted").isNotEmpty();
             sends.forEach((content, status) -> {
                 if (status == 504) {
-                    expected.add(content); // in doubt for its caller, and resent by the library until it was applied
+                    expected.add(content); // outcome unknown to the caller; the library retries it until it is applied
                 }
             });
             assertThat(drainWhenHealed(cluster, leader))
-                    .as("all that was acknowledged or in doubt, once; nothing that was refused")
+                    .as("acknowledged and unknown-outcome sends appear once, rejected sends never")
                     .containsExactlyInAnyOrderElementsOf(expected);
         }
     }
 
-    /** @return what it answered, of what was asked after it was cut off; the others serve meanwhile */
+    /**
+     * Returns the requests that the leader served after it was isolated. Checks that the other nodes serve in the
+     * meantime.
+     */
     private List<String> askForAWhile(SeedCluster cluster, int leader, List<String> expected) throws Exception {
         Set<String> answered = ConcurrentHashMap.newKeySet();
         var over = new CountDownLatch(1);
@@ -136,7 +139,10 @@ class IsolatedLeaderIT {
         return List.copyOf(answered);
     }
 
-    /** At that node, for what it took for callers in doubt is for its next callers; behind the last of its calls. */
+    /**
+     * Drains at the healed node, because messages it took for timed-out callers go to its next callers. A final send
+     * orders the drain after its pending calls.
+     */
     private static List<String> drainWhenHealed(SeedCluster cluster, int healed) throws Exception {
         assertThat(cluster.send(healed, "last").status()).isEqualTo(201);
         List<String> all = cluster.drain(healed);
@@ -168,12 +174,12 @@ class IsolatedLeaderIT {
 
             awaitAnswers(leader, end);
             assertThat(calls(leader, "answered").filter(c -> c.began > cut && c.ended < end))
-                    .as("answered by an isolated leader, between %d and %d", cut, end)
+                    .as("served by an isolated leader, between %d and %d", cut, end)
                     .isEmpty();
             assertThat(calls(leader, "refused")
                             .filter(c -> c.began > cut && c.began < end)
                             .map(Call::method))
-                    .as("it was asked in every way")
+                    .as("every method was called")
                     .containsAll(ALL);
         }
     }
@@ -194,7 +200,7 @@ class IsolatedLeaderIT {
     }
 
     private static void awaitAnswers(NodeProcess node, long since) {
-        await("every method is answered since " + since)
+        await("every method succeeds since " + since)
                 .atMost(Duration.ofSeconds(60))
                 .until(() -> calls(node, "answered")
                         .filter(c -> c.began > since)
@@ -209,6 +215,6 @@ class IsolatedLeaderIT {
                 return node;
             }
         }
-        throw new AssertionError("nobody leads");
+        throw new AssertionError("no leader");
     }
 }

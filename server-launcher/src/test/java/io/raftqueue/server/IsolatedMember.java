@@ -15,14 +15,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program with an embedded node, that calls every method of the Java API which reads or writes messages, over and over,
- * and prints which calls were answered: {@code answered METHOD BEGAN ENDED}, in milliseconds of the wall clock. Arguments:
- * id, directory, Raft address, HTTP address, members.
+ * A program with an embedded node that repeatedly calls every Java API method that reads or writes messages. It prints
+ * successful calls as {@code answered METHOD START END}, in wall-clock milliseconds. Arguments: id, directory, Raft
+ * address, HTTP address, members.
  */
 final class IsolatedMember {
     private static final Duration DEADLINE = Duration.ofMillis(700);
 
-    /** After each call of a method, before the next one: it is watched, not loaded. */
+    /** Pause between two calls of a method; the aim is to observe the node, not to load it. */
     private static final long PAUSE_MILLIS = 50;
 
     private IsolatedMember() {}

@@ -19,7 +19,7 @@ class JmxIT {
     final Processes processes = new Processes();
 
     @Test
-    @SuppressWarnings("BanJNDI") // the address is ours
+    @SuppressWarnings("BanJNDI") // the test controls the address
     void aRemoteClientReadsAndOperates() throws Exception {
         int jmx = processes.freePort();
         NodeProcess node = processes.start(

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that starts again with its -paddr, and is removed before the launcher comes to that flag. */
+/** A member restarts with its -paddr flag and is removed before the launcher processes that flag. */
 @Timeout(60)
 class JoinThroughTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -80,12 +80,12 @@ class JoinThroughTest {
             await().atMost(PATIENCE).until(() -> first.status().leaderId() == null);
             try (RaftNode recovered = RaftNode.temporary()) {
                 recovered.awaitReady(PATIENCE);
-                run(recovered, own, through, true); // is not told to give up what it has for a cluster without a leader
+                run(recovered, own, through, true); // must not be told to discard its data for a leaderless cluster
             }
         }
     }
 
-    /** On the way to TLS, a node tries both. The other one was only late, and wants TLS already. */
+    /** While migrating to TLS, a node tries both protocols. Here the peer was only late, and already requires TLS. */
     @Test
     @Tag("slow")
     void isNotTurnedAwayBecauseItAlsoTriedWithoutTls() throws Exception {
@@ -124,7 +124,7 @@ class JoinThroughTest {
             var join = new Thread(new JoinThrough(settings, through, second, false, refusals::add));
             join.start();
             try (var late = new ServerSocket(through.port(), 8, InetAddress.getByName("localhost"))) {
-                late.accept().close(); // to the first try, which is with TLS
+                late.accept().close(); // drops the first attempt, which uses TLS
             }
             try (HttpAdapter http =
                     HttpAdapter.builder(first).address(through.toString()).start()) {

@@ -22,15 +22,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The wall clocks of three running nodes jump by an hour, to and fro, while a lease, a delay, a time to live and the window of a
- * key are under way: each lasts as long as it was said to.
+ * The wall clocks of three running nodes jump back and forth by an hour during a lease, a delay, a TTL and a
+ * deduplication window. Each must last as long as configured.
  */
 @Tag("campaign")
 @Timeout(180)
 class JumpingClocksIT {
     private static final long LASTS_MILLIS = 4_000;
 
-    /** A machine that has much else to do is late, but never early. */
+    /** A busy machine may be late, but never early. */
     private static final long LATE_MILLIS = 10_000;
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -94,7 +94,7 @@ class JumpingClocksIT {
         return answer -> answer.contains(part);
     }
 
-    /** Asks the same until the answer is so; gives the milliseconds since then. */
+    /** Repeats the request until the response matches, and returns the milliseconds elapsed since {@code since}. */
     private CompletableFuture<Long> lasted(
             long since, int node, String method, String path, String body, Predicate<String> over) {
         return CompletableFuture.supplyAsync(

@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Rounds of kill -9 while three clients on three nodes send: nothing acknowledged is lost, doubled or out of order. Three
- * rounds here; {@code -Dqueue.rounds=20} for the long form.
+ * Rounds of kill -9 while three clients send to three nodes: no acknowledged message is lost, duplicated or reordered.
+ * Runs three rounds by default; use {@code -Dqueue.rounds=20} for a long run.
  */
 @Tag("campaign")
 class KillRoundsIT {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 3);
     private static final long SEED = Long.getLong("queue.seed", 1);
 
-    /** Of each of the three clients: together 200 messages a second. */
+    /** Send period of each of the three clients, for 200 messages per second in total. */
     private static final long PERIOD_MILLIS = 15;
 
     @RegisterExtension
@@ -52,7 +52,7 @@ class KillRoundsIT {
             }
             cluster.awaitComplete();
             stop.await(500, TimeUnit.MILLISECONDS);
-            await("sends go on after round %d (killed %s, seed %d)".formatted(round, victims, SEED))
+            await("sends resume after round %d (killed %s, seed %d)".formatted(round, victims, SEED))
                     .atMost(NodeProcess.SOON)
                     .until(() -> acknowledged.get() > before);
         }
@@ -65,7 +65,7 @@ class KillRoundsIT {
         assertThat(history.verdicts()).as("seed %d", SEED).isEmpty();
     }
 
-    /** One follower, the leader, all three, and again. */
+    /** Cycles through one follower, the leader, and all three nodes. */
     private static List<Integer> victims(int round, SeedCluster cluster, Random random) {
         int leader = cluster.leader();
         return switch (round % 3) {
@@ -102,7 +102,7 @@ class KillRoundsIT {
         try {
             stored = cluster.send(node, Long.toString(number)).status() == 201;
         } catch (IOException e) {
-            stored = false; // no retry: the node was killed, and may or may not have sent it before
+            stored = false; // no retry: the node was killed, possibly after sending the message
         }
         synchronized (history) {
             if (stored) {

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Worker processes lease and acknowledge what is sent meanwhile, and one after the other is killed with kill -9 and replaced:
- * each message is acknowledged once in the end, and first deliveries are in order.
- * {@code -Dworkers.messages=100000 -Dworkers.kills=20} for the long form.
+ * Worker processes lease and acknowledge messages while one after another is killed with kill -9 and replaced. Every
+ * message is eventually acknowledged once, and first deliveries are in order. Use {@code -Dworkers.messages=100000
+ * -Dworkers.kills=20} for a long run.
  */
 @Tag("campaign")
 class KilledWorkersIT {
@@ -34,7 +34,7 @@ class KilledWorkersIT {
     private static final int THREADS = 6;
     private static final int BATCH = 50;
 
-    /** The next ones are sent when fewer wait. */
+    /** The next batch is sent once the queue depth is below this. */
     private static final int MOST_WAITING = 100;
 
     private static final String QUEUE = "/queues/work";
@@ -48,7 +48,9 @@ class KilledWorkersIT {
     private int started;
     private int keys;
 
-    /** @param leases how often one of the sent messages was leased */
+    /**
+     * @param leases the total number of leases of the sent messages
+     */
     private record Round(List<Long> sent, long leases) {}
 
     @Test
@@ -83,7 +85,7 @@ class KilledWorkersIT {
         long again = rounds.stream()
                 .mapToLong(round -> round.leases - round.sent.size())
                 .sum();
-        System.out.printf("%d messages, %d workers killed, %d messages leased again%n", keys, KILLS, again);
+        System.out.printf("%d messages, %d workers killed, %d redeliveries%n", keys, KILLS, again);
         assertThat(again).as("seed %d", SEED).isPositive();
     }
 
@@ -110,7 +112,7 @@ class KilledWorkersIT {
                         - before.path("redelivered").asLong());
     }
 
-    /** With keys, so that what has no clear answer can be sent again. */
+    /** Sends with idempotency keys, so that a batch with an unknown outcome can be retried. */
     private JsonNode send(int messages) {
         String batch = IntStream.range(0, messages)
                 .mapToObj(i -> "{\"payload\":0,\"key\":\"%d\"}".formatted(keys++))
@@ -121,7 +123,7 @@ class KilledWorkersIT {
                 .path("ids");
     }
 
-    /** The queue's figures, as soon as they are like this. */
+    /** Waits until the queue's stats match, and returns them. */
     private JsonNode queue(Predicate<JsonNode> expected) {
         return patiently().until(() -> cluster.node(0).get(QUEUE).json(), expected);
     }

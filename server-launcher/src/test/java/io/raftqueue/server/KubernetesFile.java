@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.yaml.snakeyaml.Yaml;
 
-/** The objects of a file in {@code dist} that is for Kubernetes. */
+/** The objects of a Kubernetes manifest in {@code dist}. */
 record KubernetesFile(List<JsonNode> objects) {
     static KubernetesFile read(String name) throws IOException {
         List<JsonNode> objects = new ArrayList<>();

@@ -13,9 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A follower was down while the others wrote a long piece of log. It is started again while sends go on, soon holds
- * everything, and from then on is as good as the other, which may die. 3,000 entries here; {@code
- * -Dqueue.drill.entries=100000} for the long form, {@code -Dqueue.strict=true} for the bounds of an idle machine.
+ * A follower is down while the others write many log entries. Restarted under load, it must catch up quickly, so that
+ * the cluster survives the loss of the other follower. Uses 3,000 entries by default; use
+ * {@code -Dqueue.drill.entries=100000} for a long run, and {@code -Dqueue.strict=true} for the bounds of an idle
+ * machine.
  */
 @Tag("campaign")
 class LaggingFollowerIT {
@@ -36,7 +37,7 @@ class LaggingFollowerIT {
         long had = index(cluster.node(leader), "last_log_index");
         long filling = System.nanoTime();
         Load fill = Load.on(cluster, List.of(leader, other), 16, 0);
-        await("written while it was down")
+        await("entries are written while the follower is down")
                 .atMost(Duration.ofMinutes(10))
                 .pollInterval(Duration.ofMillis(100))
                 .until(() -> index(cluster.node(leader), "last_log_index") >= had + ENTRIES);
@@ -52,7 +53,7 @@ class LaggingFollowerIT {
             new CountDownLatch(1).await(1, TimeUnit.SECONDS);
             long began = System.nanoTime();
             cluster.start(down);
-            await("it holds what was committed a moment ago")
+            await("the follower reaches the leader's commit index")
                     .atMost(Duration.ofSeconds(120))
                     .pollInterval(Duration.ofMillis(20))
                     .until(() -> {
@@ -63,7 +64,7 @@ class LaggingFollowerIT {
             cluster.node(other).kill();
             long killed = System.nanoTime();
             new CountDownLatch(1).await(2, TimeUnit.SECONDS);
-            await("sends go on at the leader")
+            await("sends continue at the leader")
                     .atMost(NodeProcess.SOON)
                     .until(() -> load.perSecond(killed, System.nanoTime()) > 0);
             long gap = load.longestGapMillis(caughtUp, System.nanoTime());
@@ -74,7 +75,7 @@ class LaggingFollowerIT {
                     ENTRIES, fill.count(), filled, snapshot, perSecond, rate, (caughtUp - began) / 1_000_000, gap);
             if (STRICT) {
                 assertThat((caughtUp - began) / 1_000_000).as("caught up").isLessThanOrEqualTo(30_000);
-                assertThat(gap).as("sends go on at the leader").isLessThanOrEqualTo(2_000);
+                assertThat(gap).as("sends continue at the leader").isLessThanOrEqualTo(2_000);
             }
         }
         assertThat(fill.verdictsAfterDraining(cluster, List.of(leader, down), 8))

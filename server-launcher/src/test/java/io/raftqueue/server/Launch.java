@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How a process is started: what is not on its own command line.
+ * How to start a process, apart from its own arguments.
  *
- * @param prefix a command that runs the JVM, as {@code ip netns exec …}; empty for none
- * @param environment on top of this JVM's
- * @param program what the JVM runs, as its flags say it: the jar unless changed
- * @param door where its HTTP answers to this JVM, if not at its -haddr
+ * @param prefix a command that runs the JVM, such as {@code ip netns exec …}; empty for none
+ * @param environment variables added to this JVM's environment
+ * @param program the JVM arguments that select the program; the jar by default
+ * @param endpoint the address at which this JVM reaches its HTTP API, if different from its -haddr
  */
 public record Launch(
         List<String> prefix,
@@ -25,12 +25,12 @@ public record Launch(
     private static final Launch PLAIN = new Launch(
             List.of(), Map.of(), List.of(), List.of("-jar", System.getProperty("queue.jar")), Optional.empty());
 
-    /** The jar, in the network and environment of this JVM. */
+    /** Runs the jar in the network and environment of this JVM. */
     public static Launch plain() {
         return PLAIN;
     }
 
-    /** The jar, in a node's place of a lab. */
+    /** Runs the jar as the given node of a network lab. */
     public static Launch in(NetworkLab lab, int node) {
         return new Launch(lab.prefix(node), Map.of(), List.of(), PLAIN.program, Optional.of(lab.door(node)));
     }
@@ -45,7 +45,7 @@ public record Launch(
         return new Launch(prefix, environment, flags, program, door);
     }
 
-    /** With this file as standard input. */
+    /** Uses this file as standard input. */
     public Launch withInput(Path file) {
         List<String> shell = List.of(
                 "sh", "-c", "exec \"$@\" < \"$0\"", file.toAbsolutePath().toString());
@@ -53,17 +53,17 @@ public record Launch(
                 Stream.concat(prefix.stream(), shell.stream()).toList(), environment, jvmFlags, program, door);
     }
 
-    /** Another jar. */
+    /** Runs a different jar. */
     public Launch running(Path jar) {
         return new Launch(prefix, environment, jvmFlags, List.of("-jar", jar.toString()), door);
     }
 
-    /** A main class of the tests beside the jar's classes, in place of the jar's own. */
+    /** Runs a test main class, with the jar on the class path. */
     public Launch running(Class<?> main) {
         return running(main, Path.of(System.getProperty("queue.jar")));
     }
 
-    /** A main class of the tests, with the library classes of the given jar. */
+    /** Runs a test main class with the library classes of the given jar. */
     public Launch running(Class<?> main, Path jar) {
         String classPath = jar + ":" + System.getProperty("java.class.path");
         return new Launch(prefix, environment, jvmFlags, List.of("-cp", classPath, main.getName()), door);

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Everything that takes memory grows at once on a node with the heap that the Dockerfile gives it in a container of
- * 512 MB, each up to its documented limit or until it is refused. The node has to refuse, to live, to start again after
- * kill -9, and to serve once it is drained. {@code -Dlimits.seconds=300} lets it go on for longer.
+ * Grows everything that uses memory at once, each to its documented limit or until it is rejected, on a node with the
+ * heap that the Dockerfile gives it in a 512 MB container. The node must apply backpressure, stay alive, restart after
+ * kill -9, and serve again once drained. Use {@code -Dlimits.seconds=300} for a longer run.
  */
 @Tag("campaign")
 @Timeout(600)
@@ -81,14 +81,14 @@ class LimitsTogetherIT {
         }
         threads.shutdown();
         assertThat(node.isAlive()).as("alive: %s", node).isTrue();
-        assertThat(waiting).as("callers that wait").noneMatch(CompletableFuture::isDone);
+        assertThat(waiting).as("waiting callers").noneMatch(CompletableFuture::isDone);
         ok("POST", "/queues/exact1/receive?timeout=60s", "");
         long leased = figure("leased", "leased");
         long delayed = figure("delayed", "delayed");
 
         node.kill();
         node = start(commandLine);
-        // Figures never wait for the log to be read again; a receive does.
+        // Stats do not wait for log replay, but a receive does.
         ok("POST", "/queues/exact1/receive?timeout=60s", "");
         assertThat(figure("leased", "leased")).isEqualTo(leased);
         assertThat(figure("delayed", "delayed")).isEqualTo(delayed);
@@ -100,7 +100,7 @@ class LimitsTogetherIT {
         assertThat(node.terminate()).isZero();
     }
 
-    /** As objects, these headers would take ten times their bytes, and each batch a quarter of the heap. */
+    /** As objects, these headers would take ten times their encoded size, and each batch a quarter of the heap. */
     @Test
     void aNodeTakesLargeBatchesOfMessagesWithManyHeadersAtOnce() throws Exception {
         http = "localhost:" + processes.freePort();
@@ -124,7 +124,7 @@ class LimitsTogetherIT {
         assertThat(node.terminate()).isZero();
     }
 
-    /** As the Dockerfile starts it; {@link NodeProcess} gives it a heap of 256 MB. */
+    /** Starts the node as the Dockerfile does; {@link NodeProcess} gives it a heap of 256 MB. */
     private NodeProcess start(String commandLine) {
         return processes
                 .start(commandLine, Map.of(), List.of("-XX:+ExitOnOutOfMemoryError"))
@@ -156,7 +156,7 @@ class LimitsTogetherIT {
         return ok("GET", "/queues/" + queue, "").json().path(name).asLong(-1);
     }
 
-    /** Sends until it is refused, in words and for a reason. */
+    /** Sends until the node rejects a batch with an explanation. */
     private String fill(String queue, int most, IntFunction<String> message) throws Exception {
         int sent = 0;
         for (; System.nanoTime() < end; sent += A_BATCH) {
@@ -211,7 +211,7 @@ class LimitsTogetherIT {
             for (int i = 0; i < 10; i++) {
                 Answer answer = send("POST", "/queues/leased/lease?max=100", "");
                 if (answer.status() != 200) {
-                    return leased + ", then " + (answer.status() == 204 ? "none are given out" : refused(answer));
+                    return leased + ", then " + (answer.status() == 204 ? "no more are leased" : refused(answer));
                 }
                 leased += answer.json().path("messages").size();
             }

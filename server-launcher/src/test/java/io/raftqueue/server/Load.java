@@ -12,7 +12,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Clients that send until they are stopped, and remember when each send was acknowledged. */
+/** Clients that send until they are stopped and record when each send was acknowledged. */
 final class Load implements AutoCloseable {
     private final CountDownLatch stop = new CountDownLatch(1);
     private final List<Thread> clients = new ArrayList<>();
@@ -31,13 +31,13 @@ final class Load implements AutoCloseable {
     /**
      * Starts the clients.
      *
-     * @param perSecond of all clients together; 0: as fast as they can
+     * @param perSecond the total rate of all clients, or 0 for unthrottled
      */
     static Load on(SeedCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         return new Load(new AtomicLong(), new FifoChecker()).start(cluster, nodes, clients, perSecond);
     }
 
-    /** More of the same queue, in one history with what this one sent. */
+    /** Starts more load on the same queue, sharing this load's history. */
     Load andThen(SeedCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         return new Load(numbers, history).start(cluster, nodes, clients, perSecond);
     }
@@ -72,7 +72,7 @@ final class Load implements AutoCloseable {
         try {
             stored = cluster.send(node, Long.toString(number)).status() == 201;
         } catch (IOException e) {
-            stored = false; // the node went away; it may have stored it before
+            stored = false; // the node went down, possibly after storing the message
         }
         long returned = System.nanoTime();
         synchronized (history) {
@@ -91,7 +91,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Takes out all that waits, through these nodes, and says what is wrong with the history; empty when nothing is. */
+    /** Drains the queue through these nodes and returns the violations found in the history. */
     List<String> verdictsAfterDraining(SeedCluster cluster, List<Integer> nodes, int takers) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(takers);
         List<Future<?>> running = new ArrayList<>();
@@ -139,14 +139,14 @@ final class Load implements AutoCloseable {
         }
     }
 
-    /** Acknowledged per second in this interval of {@link System#nanoTime()}. */
+    /** Returns the acknowledgements per second in this interval of {@link System#nanoTime()}. */
     double perSecond(long from, long to) {
         synchronized (acknowledged) {
             return acknowledged.stream().filter(at -> at >= from && at < to).count() * 1e9 / (to - from);
         }
     }
 
-    /** The longest time in this interval without any acknowledgement, in milliseconds. */
+    /** Returns the longest time without an acknowledgement in this interval, in milliseconds. */
     long longestGapMillis(long from, long to) {
         synchronized (acknowledged) {
             long last = from;
