@@ -226,7 +226,7 @@ class AdviceIT {
         start(2);
         assertThat(cluster.node(2).awaitExit()).isEqualTo(1);
         assertThat(String.join("\n", cluster.node(2).err()))
-                .contains("restore again with this directory")
+                .contains("restore again from this directory")
                 .contains("Restore after a disaster");
 
         killAll();

@@ -15,7 +15,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What goes in comes out: now, after a clean end, after a kill; across segments, cuts and large records. */
+/**
+ * Entries read back unchanged, also after a graceful shutdown or a kill, across segments, truncations and large
+ * records.
+ */
 class AppendAndReadTest {
     @Test
     void aNewLogIsEmpty() {
@@ -174,7 +177,10 @@ class AppendAndReadTest {
         }
     }
 
-    /** After a restart only the mark knows it. A leader that contradicts it was started from an older copy. */
+    /**
+     * After a restart only the watermark holds the commit index. A leader that conflicts with it was restored from an
+     * older copy.
+     */
     @Test
     void whatIsCommittedIsNeverCutOff() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -243,7 +249,7 @@ class AppendAndReadTest {
         }
     }
 
-    /** It would be read back as no record at all. */
+    /** Recovery would not recognize such a record. */
     @Test
     void aPayloadThatRecoveryWouldNotBelieveIsRefused() {
         SimulatedDisk disk = new SimulatedDisk();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a long backlog costs: -Dbacklog.messages=10000000 -Dbacklog.bytes=100 and so on. */
+/** Benchmarks a long backlog. Configure it with -Dbacklog.messages=10000000 -Dbacklog.bytes=100 and so on. */
 @Tag("benchmark")
 class BacklogSpeedTest {
     private static final long MESSAGES = Long.getLong("backlog.messages", 1_000_000);

@@ -12,7 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A backup has all messages, and is believed as a whole or not at all. */
+/** A backup contains all messages and is either accepted or rejected as a whole. */
 class BackupTest {
     private static final BackupOrigin ORIGIN = new BackupOrigin(1_790_000_000_000L, new ClockNote(4, 700, -5, true));
 
@@ -75,7 +75,7 @@ class BackupTest {
         for (int length = 0; length < backup.length; length++) {
             byte[] cut = Arrays.copyOf(backup, length);
             assertThatThrownBy(() -> BackupReader.restore(new ByteArrayInputStream(cut), f.log))
-                    .as("cut at %d", length)
+                    .as("truncated at %d", length)
                     .isInstanceOf(DamagedBackupException.class);
             byte[] flipped = backup.clone();
             flipped[length] ^= 0x10;
@@ -90,7 +90,7 @@ class BackupTest {
                 .isEqualTo(4);
     }
 
-    /** As on a member that was away, and whose leader has dropped the log that it lacks. */
+    /** Happens on a member that was down while its leader compacted the entries that it lacks. */
     @Test
     void aLogThatIsReplacedMeanwhileGoesOnAndTheBackupDoesNot() throws IOException {
         QueueStory leader = node();

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Snapshots and copies stop in the middle of their work, at any operation, for the disk is busy. Meanwhile messages are
- * sent and taken, queues come and go, a new leader cuts off what the last one left, more snapshots are noted, or the node
- * closes and the next owner opens the directory.
+ * A busy disk stalls snapshots and compactions at an arbitrary operation. Meanwhile messages are sent and taken, queues
+ * are created and deleted, a new leader truncates the log, more snapshots are drafted, or the node closes and the next
+ * owner opens the directory.
  */
 @Timeout(180)
 class BusyDiskTest {
@@ -39,7 +39,7 @@ class BusyDiskTest {
             }
             interrupted += schedule.closedDuringWork;
         }
-        assertThat(interrupted).as("owners who left while the disk was busy").isGreaterThan(SCHEDULES / 2);
+        assertThat(interrupted).as("owners that closed while the disk was busy").isGreaterThan(SCHEDULES / 2);
     }
 
     private static final class Schedule {
@@ -111,7 +111,7 @@ class BusyDiskTest {
         }
     }
 
-    /** Something on the thread for disk work; it stands still before one of its operations until it may go on. */
+    /** A background disk task that blocks before one of its operations until it is resumed. */
     private static final class Work {
         private final CountDownLatch goesOn = new CountDownLatch(1);
         private final CompletableFuture<Void> stands = new CompletableFuture<>();
@@ -132,7 +132,7 @@ class BusyDiskTest {
             CompletableFuture.anyOf(stands, done).handle((ended, error) -> null).join();
         }
 
-        /** Whoever needs what the work has locked waits for it. */
+        /** Resumes the task once the given thread blocks, because that thread may need a lock that the task holds. */
         void goesOnWhenSomebodyWaits(Thread waiting) {
             if (!done.isDone() && goesOn.getCount() > 0 && !watched) {
                 watched = true;

@@ -14,7 +14,10 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A node waits some seconds for its disk work; then it closes the log under it, and gives the directory back. */
+/**
+ * A stopping node waits a few seconds for background disk work, then closes the log regardless and releases the
+ * directory.
+ */
 @Timeout(180)
 class ClosedWhileReclaimingTest {
     @Test
@@ -46,7 +49,7 @@ class ClosedWhileReclaimingTest {
         next.checkBodies("the next owner");
     }
 
-    /** An interrupt closes the file under its reader, who cannot open it again when it was deleted meanwhile. */
+    /** An interrupt closes a reader's file, which cannot be reopened if it was deleted concurrently. */
     @Test
     void aReaderWhoseFileIsDeletedUnderItFindsTheCopy() throws IOException {
         SlowDisk slow = new SlowDisk(new SimulatedDisk());
@@ -58,7 +61,7 @@ class ClosedWhileReclaimingTest {
         }
         story.take(1, 400);
         story.snapshot();
-        before.close(); // nothing is in memory then
+        before.close(); // clears the caches
         LogFixture f = LogFixture.open(slow, LogFixture.SMALL, QueueStory.BODIES);
         String first = SegmentHeader.fileName(1);
         slow.before(("read " + first)::equals, () -> {
@@ -67,9 +70,9 @@ class ClosedWhileReclaimingTest {
             }
             throw new UncheckedIOException(new NoSuchFileException(first));
         });
-        new QueueStory(f.log).checkBodies("while the first file goes");
+        new QueueStory(f.log).checkBodies("while the first file is deleted");
         assertThat(f.log.failure()).isNull();
-        assertThat(slow.list()).as("it went").doesNotContain(first);
+        assertThat(slow.list()).as("the first file was deleted").doesNotContain(first);
     }
 
     private static void twoOfThirtyRemainInCarriedFiles(SegmentedLog log) {

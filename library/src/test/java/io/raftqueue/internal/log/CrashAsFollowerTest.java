@@ -8,7 +8,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Votes, cut tails, snapshots, installs and copies together, interrupted at every file operation. */
+/** Votes, truncations, snapshots, installs and compactions, interrupted at every file operation. */
 @Tag("campaign")
 class CrashAsFollowerTest {
     private static final int STEPS = 45;
@@ -49,7 +49,7 @@ class CrashAsFollowerTest {
                 }
             }
         }
-        assertThat(cuts).as("tails cut off in the runs").isGreaterThan(5);
+        assertThat(cuts).as("truncations in the runs").isGreaterThan(5);
         assertThat(installs).as("snapshots installed in the runs").isGreaterThan(3);
         assertThat(places).as("recoveries").isGreaterThan(2_000);
     }
@@ -57,7 +57,7 @@ class CrashAsFollowerTest {
     @Test
     void powerCutsAfterAFullDisk() {
         assertThat(powerCutsAfter(Fault.NO_SPACE))
-                .as("refused for want of room")
+                .as("rejected for lack of space")
                 .isGreaterThan(50);
     }
 
@@ -66,7 +66,9 @@ class CrashAsFollowerTest {
         powerCutsAfter(Fault.NO_MEMORY);
     }
 
-    /** The fault strikes at one operation, the node goes on if it can, and some operations later the power is cut. */
+    /**
+     * Injects the fault at one operation, lets the node continue if it can, and cuts the power a few operations later.
+     */
     private static int powerCutsAfter(Fault fault) {
         int refusals = 0;
         int cutLater = 0;
@@ -88,7 +90,7 @@ class CrashAsFollowerTest {
                 } catch (LogException stopped) {
                     assertThat(stopped).isNotInstanceOf(DamagedLogException.class);
                 } catch (OutOfMemoryError stopped) {
-                    assertThat(fault).isEqualTo(Fault.NO_MEMORY); // on the raft thread, which ends then
+                    assertThat(fault).isEqualTo(Fault.NO_MEMORY); // on the Raft thread, which then terminates
                 } catch (SimulatedDisk.PowerCut stopped) {
                     cutLater++;
                 }
@@ -96,7 +98,7 @@ class CrashAsFollowerTest {
                 run.check(left(disk, (int) (n % 4), n), "seed " + seed + ", " + fault + " at " + n);
             }
         }
-        assertThat(cutLater).as("cut after it").isGreaterThan(100);
+        assertThat(cutLater).as("power cuts after the fault").isGreaterThan(100);
         return refusals;
     }
 }

@@ -9,12 +9,15 @@ import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A power cut before each single file operation of recorded runs, with several ways to lose what was not forced. */
+/** A power cut before each file operation of recorded runs, with several patterns of losing unsynced data. */
 @Tag("campaign")
 class CrashAtEveryOperationTest {
     private static final int STEPS = 60;
 
-    /** Nothing unforced survives; all does; any seeded half, quarter, three quarters; only the newest; only the oldest. */
+    /**
+     * Selects the unsynced data that survives: none, all, a seeded half, quarter or three quarters, only the newest, or
+     * only the oldest.
+     */
     private static IntPredicate losing(int pattern, long seed) {
         Random random = new Random(seed * 31 + pattern);
         return switch (pattern) {
@@ -52,7 +55,9 @@ class CrashAtEveryOperationTest {
         assertThat(recoveries).isGreaterThan(5_000);
     }
 
-    /** What a killed process left in the page cache is read by the next one, which must not take it for safe unforced. */
+    /**
+     * The next process reads what a killed one left in the page cache, and must fsync it before treating it as durable.
+     */
     @Test
     void aPowerCutSoonAfterAKilledProcessLosesNothingTheNextOneRestedOn() {
         for (long seed = 13; seed <= 14; seed++) {

@@ -10,12 +10,15 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Sends, takes, snapshots, deletions and copies, interrupted at every file operation: every waiting message keeps its body. */
+/**
+ * Sends, takes, snapshots, deletions and compactions, interrupted at every file operation: every waiting message keeps
+ * its body.
+ */
 @Tag("campaign")
 class CrashWithMessagesTest {
     private static final int STEPS = 70;
 
-    /** What the run knew when it stopped. */
+    /** A run and the state that it had observed when it stopped. */
     private static final class Run {
         final List<byte[]> stateAfter = new ArrayList<>(List.of(new byte[0]));
         long durable;
@@ -36,13 +39,13 @@ class CrashWithMessagesTest {
                     failed = true;
                     return;
                 } finally {
-                    // An entry that was being written when the machine stopped may survive: what it does is known.
+                    // An entry that was being written at the crash may survive, so its resulting state is recorded too.
                     noteStates(story);
                     durable = f.log.durableIndex();
                 }
             }
             f.close();
-            if (f.log.failure() == null) { // the next segment is made behind the last step, and may fail there
+            if (f.log.failure() == null) { // the next segment is preallocated after the last step, which may fail
                 durable = f.log.lastIndex();
             }
         }

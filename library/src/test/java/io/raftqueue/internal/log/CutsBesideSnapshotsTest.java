@@ -8,7 +8,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A new leader cuts off what the last one left, while another thread writes a snapshot or gives space back. */
+/** A new leader truncates the log while another thread writes a snapshot or reclaims space. */
 @Timeout(60)
 class CutsBesideSnapshotsTest {
     private final SimulatedDisk disk = new SimulatedDisk();
@@ -37,7 +37,7 @@ class CutsBesideSnapshotsTest {
         }
     }
 
-    /** The cut leaves a segment as the last one that was full before: it is written to again, and needs no summary. */
+    /** The truncation makes a full segment the active one again, so it must not get a summary. */
     @Test
     void whatFollowsACutIsNotLeftOutOfTheSummaryOfItsSegment() {
         while (segments() < 4) {
@@ -62,12 +62,12 @@ class CutsBesideSnapshotsTest {
         everythingIsThereAfterAPowerCut();
     }
 
-    /** The snapshot's last entry is the last of a segment that nobody needs any more, until it is the log's end again. */
+    /** The snapshot's last entry ends a segment that is not needed until a truncation makes it the log's tail again. */
     @Test
     void theLogEndsWithItsSnapshotThoughSpaceWasGivenBackBeforeTheCut() {
         story.send(1, 7, 500);
         story.take(1, 7);
-        appendUncommitted(1); // does not fit behind them
+        appendUncommitted(1); // does not fit into the same segment
         story.snapshot();
         for (int i = 0; i < 3; i++) {
             f.log.reclaim();

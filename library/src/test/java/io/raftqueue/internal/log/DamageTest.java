@@ -11,7 +11,10 @@ import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A stopped node's files are damaged: what was acknowledged is found as it was, or the node says why it does not start. */
+/**
+ * Corrupts a stopped node's files. Either acknowledged data is recovered unchanged, or startup fails with an
+ * explanation.
+ */
 @Tag("slow")
 class DamageTest {
     private static String anyFile(SimulatedDisk disk, Random random) {
@@ -102,7 +105,7 @@ class DamageTest {
         }
     }
 
-    /** A power cut took the mark back; whatever the start found counted as durable, and was acknowledged. */
+    /** A power cut reverted the watermark, but the recovered entries counted as durable and were acknowledged. */
     @Test
     void whatAStartRestedOnIsGuardedFromThenOn() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -210,7 +213,7 @@ class DamageTest {
         }
     }
 
-    /** It would vote a second time in terms it has voted in. */
+    /** The member could otherwise vote twice in a term. */
     @Test
     void aMemberOfAClusterWithoutItsPromisesIsRefused() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -229,7 +232,7 @@ class DamageTest {
                 .hasMessageContaining("raft-state is damaged: it is missing, though this node is in cluster");
     }
 
-    /** Copied forward, but not yet deleted where they came from: no replacement for others that are gone. */
+    /** Messages that were compacted but not yet deleted from their source must not hide the loss of others. */
     @Test
     void aLostCarriedFileIsMissedThoughOtherMessagesLieTwice() {
         SimulatedDisk disk = new SimulatedDisk();

@@ -10,10 +10,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
 /**
- * One file of a stopped node's directory is damaged. The input says how:
+ * Corrupts one file of a stopped node's directory, as the input describes:
  *
  * <pre>
- * u8 which file, then any number of: u8 what, u16 where (times 2, wrapped to the file), u8 with what
+ * u8 file, then any number of: u8 operation, u16 offset (times 2, modulo the file size), u8 operand
  * </pre>
  */
 public final class DirectoryFuzzTargets {
@@ -33,7 +33,7 @@ public final class DirectoryFuzzTargets {
         return new FuzzTarget() {
             @Override
             public List<byte[]> seeds() {
-                // Nothing changed; and one zero where a zero is.
+                // No change, and a zero written over a zero.
                 return List.of(new byte[] {0}, new byte[] {3, 1, 0x7F, (byte) 0xFF, 0});
             }
 
@@ -44,7 +44,7 @@ public final class DirectoryFuzzTargets {
                     damage(damaged, ByteBuffer.wrap(input));
                 }
                 boolean starts = serves.test(damaged.killed(), "damaged");
-                if (input.length % 4 == 1) { // it reads all once more, and that takes time
+                if (input.length % 4 == 1) { // only sometimes, because the inspector reads everything again
                     inspects(damaged, starts);
                 }
                 return starts;
@@ -52,16 +52,17 @@ public final class DirectoryFuzzTargets {
 
             @Override
             public long mostAllocated(int length) {
-                return 64L << 20; // buffers of segments and of scans, whatever the input
+                return 64L << 20; // segment and scan buffers, independent of the input
             }
         };
     }
 
-    /** The inspector never throws, and calls nothing whole that a node would not serve. */
+    /** Checks that the inspector never throws and never reports as intact a directory that a node would reject. */
     private static void inspects(SimulatedDisk damaged, boolean starts) {
         LogInspector.Report report = LogInspector.of(damaged).verify();
         if (report.whole() && !starts) {
-            throw new AssertionError("the inspector finds whole what does not start: " + report.lines());
+            throw new AssertionError(
+                    "the inspector reports as intact a directory that does not start: " + report.lines());
         }
         LogInspector.of(damaged).dump(line -> {});
     }

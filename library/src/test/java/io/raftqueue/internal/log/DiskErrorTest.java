@@ -11,7 +11,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The disk answers with errors: at every operation of a run, and in the places that matter most. */
+/** Injects disk errors at every operation of a run, and at the most critical points. */
 @Tag("slow")
 class DiskErrorTest {
     private static final int STEPS = 60;
@@ -50,8 +50,8 @@ class DiskErrorTest {
     }
 
     /**
-     * After an fsync that failed, the page cache still has what the disk lacks, and the next fsync succeeds without it. The
-     * next process reads it there, and must not take it for safe.
+     * After a failed fsync the page cache still has data that the disk lacks, and the next fsync succeeds without
+     * writing it. The next process reads that data and must not assume that it is durable.
      */
     @Test
     void whatAStartAfterAnErrorRestsOnIsOnTheDisk() {
@@ -77,8 +77,8 @@ class DiskErrorTest {
     }
 
     /**
-     * A start overwrites what a power cut left of records behind a broken one. If their fsync fails, only the page cache has
-     * the zeros, and the next start finds nothing to overwrite.
+     * Recovery zeroes the records after a torn one. If that fsync fails, the zeros exist only in the page cache, and
+     * the next recovery finds nothing to overwrite.
      */
     @Test
     void whatAStartCutOffStaysAwayThoughItsFsyncFailed() {
@@ -111,7 +111,9 @@ class DiskErrorTest {
         assertThat(failed).isGreaterThan(50);
     }
 
-    /** Each life of the process ends by a fault, some during the start; the machine goes on, or loses power too. */
+    /**
+     * Each process ends with a fault, sometimes during startup. The machine either keeps running or loses power too.
+     */
     @Test
     void whatWasDurableOutlivesFaultsInAnyOrder() {
         Fault[] faults = {Fault.IO_ERROR, Fault.IO_ERROR, Fault.POWER_CUT, Fault.NO_MEMORY};
@@ -176,7 +178,7 @@ class DiskErrorTest {
         f.close();
     }
 
-    /** The page cache may have dropped what the failed one should have brought to the disk. */
+    /** The page cache may have dropped the data of the failed fsync. */
     @Test
     void afterAnFsyncWithoutRoomEverythingIsWrittenAgain() {
         SimulatedDisk disk = new SimulatedDisk();

@@ -18,7 +18,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The eleven ways in which jgroups-raft's FileBasedLog loses data, and its heavy snapshots: no ways of ours. */
+/**
+ * Shows that this log has neither the eleven data-loss defects of jgroups-raft's FileBasedLog nor its large snapshots.
+ */
 class EngineDefectsTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
@@ -75,7 +77,7 @@ class EngineDefectsTest {
         int deleted = trace.indexOf("delete log-000000000001.seg");
         assertThat(List.of(0, forced, renamed, synced, deleted)).isSorted();
         assertThat(trace.indexOf("force log-000000000001.seg"))
-                .as("the log was forced before")
+                .as("the log was fsynced first")
                 .isLessThan(forced);
     }
 
@@ -168,7 +170,7 @@ class EngineDefectsTest {
         }
     }
 
-    /** Another process with the directory open, until it is killed. */
+    /** A process that holds the directory open until it is killed. */
     static final class DirectoryHolder {
         private DirectoryHolder() {}
 
@@ -251,7 +253,7 @@ class EngineDefectsTest {
         LogFixture f = LogFixture.open(disk);
         f.log.saveTermAndVote(1, null);
         f.log.append(LogFixture.entries(1, 3, 1, 100));
-        f.log.committed(5); // by the others
+        f.log.committed(5); // committed by the other members
         f.log.sync();
         f.log.append(LogFixture.entries(4, 5, 1, 100));
         LogFixture after = LogFixture.open(disk.crash(n -> false));

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Something else in the process, connections perhaps, has all the files open that the system allows; later it lets go. */
+/** Another part of the process, such as its connections, temporarily exhausts the file descriptors. */
 @Timeout(180)
 class FewDescriptorsTest {
-    /** The C library says it in the language of the process, if its translations are installed. */
+    /** The C library localizes its error message if translations are installed. */
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"en", "de"})
     void theLogWaitsAndGoesOn(String language, @TempDir Path directory) throws Exception {
@@ -51,7 +51,7 @@ class FewDescriptorsTest {
         }
     }
 
-    /** The process with too many files. */
+    /** The child process that exhausts its file descriptors. */
     static final class Crowded {
         private static final LogOptions OPTIONS = LogFixture.SMALL.withTailCacheBytes(0);
 
@@ -59,19 +59,19 @@ class FewDescriptorsTest {
             Path directory = Path.of(arguments[0]);
             LogFixture f = LogFixture.open(NioDirectory.open(directory), OPTIONS, QueueStory.BODIES);
             QueueStory story = new QueueStory(f.log);
-            work(story); // all classes are loaded now: those of a directory would need descriptors
+            work(story); // loads all classes now, because loading from a directory needs descriptors
             Deque<FileInputStream> others = new ArrayDeque<>();
             takeAll(others);
 
             long last = f.log.lastIndex();
             try {
-                story.send(2, 20, 300); // needs a segment of its own
-                throw new IllegalStateException("there is no descriptor, but it was written");
+                story.send(2, 20, 300); // needs a new segment
+                throw new IllegalStateException("the entry was written although no descriptor is free");
             } catch (NoSpaceException refused) {
                 System.out.println("refused while there was none");
             }
             if (f.log.lastIndex() != last) {
-                throw new IllegalStateException("refused, but written");
+                throw new IllegalStateException("the entry was rejected but written");
             }
             Thread reader = Thread.currentThread();
             CompletableFuture<Void> later = CompletableFuture.runAsync(() -> letGo(others, reader));
@@ -96,7 +96,7 @@ class FewDescriptorsTest {
             story.take(1, 20);
             story.snapshot();
             for (int i = 0; i < 4; i++) {
-                story.log.reclaim(); // also closes what nobody reads
+                story.log.reclaim(); // also closes idle files
             }
             story.checkBodies("at work");
             for (int i = 0; i < 3; i++) {
@@ -118,7 +118,7 @@ class FewDescriptorsTest {
 
         private static void letGo(Deque<FileInputStream> others, Thread reader) {
             while (reader.getState() == Thread.State.RUNNABLE) {
-                Thread.onSpinWait(); // until it waits for a descriptor; or for us, if it needed none
+                Thread.onSpinWait(); // until it blocks on a descriptor, or on this task if it needed none
             }
             try {
                 while (!others.isEmpty()) {

@@ -9,11 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A file of the data directory. The first byte of an input says whether the rest gets true checksums ({@link Seals}) before
- * it is read.
+ * Fuzzes one file of the data directory. The first input byte selects whether the rest gets valid checksums
+ * ({@link Seals}) before it is read.
  */
 final class FileFuzzTarget implements FuzzTarget {
-    /** Reads a file; false if it was refused. */
+    /** Reads a file. Returns false if it was rejected. */
     interface Reader {
         boolean takes(byte[] file) throws IOException;
     }
@@ -54,7 +54,7 @@ final class FileFuzzTarget implements FuzzTarget {
             return reader.takes(file);
         } catch (DamagedLogException | WrongDirectoryException e) {
             if (!e.getMessage().contains("/simulated")) {
-                throw new AssertionError("it does not say where", e);
+                throw new AssertionError("the message does not name the path", e);
             }
             return false;
         } catch (IOException e) {
@@ -64,7 +64,7 @@ final class FileFuzzTarget implements FuzzTarget {
 
     @Override
     public long mostAllocated(int length) {
-        return (32L << 20) + 1024L * length; // buffers of segments and of scans
+        return (32L << 20) + 1024L * length; // segment and scan buffers
     }
 
     static List<byte[]> files(SimulatedDisk disk, String suffix) {
@@ -76,7 +76,7 @@ final class FileFuzzTarget implements FuzzTarget {
 
     static void check(boolean holds, String what) {
         if (!holds) {
-            throw new AssertionError("it was taken, but this is not so: " + what);
+            throw new AssertionError("the file was accepted, but this check failed: " + what);
         }
     }
 }

@@ -13,9 +13,10 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A follower through changing leaders, with a ledger beside it: it votes, takes tails that the next leader cuts off again,
- * applies what is committed, makes snapshots, reclaims, and is given whole snapshots when it lags. What is committed lies
- * in the log of a leader that never stops. It may be interrupted anywhere; then {@link #check} looks at what is left.
+ * Simulates a follower under changing leaders and tracks its expected state. It votes, appends tails that the next
+ * leader truncates, applies committed entries, takes snapshots, reclaims space, and installs snapshots when it lags.
+ * The committed entries are in the log of a leader that never fails. The run may be interrupted anywhere;
+ * {@link #check} then verifies the directory.
  */
 final class FollowerRun {
     private static final int MOST_PIECES = 60;
@@ -24,7 +25,7 @@ final class FollowerRun {
     private final QueueStory leader;
     /** The leader's state after each entry. */
     private final List<byte[]> states = new ArrayList<>(List.of(new byte[0]));
-    /** What the follower's log holds if nothing is lost. */
+    /** The follower's expected log if nothing is lost. */
     private List<Entry> written = new ArrayList<>();
 
     private long term = 1;
@@ -102,14 +103,14 @@ final class FollowerRun {
         }
     }
 
-    /** The follower leads for a moment; no majority has what it writes then. */
+    /** Makes the follower lead briefly and append entries that never reach a majority. */
     private void lead(SegmentedLog log) {
         promise(log, ++term, null);
         long first = log.lastIndex() + 1;
         append(log, LogFixture.entries(first, first + random.nextInt(12), term, 20 + random.nextInt(400)));
     }
 
-    /** What the leader has up to the index, in the place of whatever else is there; then it is committed. */
+    /** Replicates the leader's entries up to the index, replacing conflicting ones, and commits them. */
     private void follow(SegmentedLog log, QueueStory own, long index) {
         if (leader.log.term() > log.term()) {
             promise(log, leader.log.term(), null);
@@ -185,7 +186,7 @@ final class FollowerRun {
             committed = installed.index();
             installs++;
             for (MessageRange range : taken) {
-                assertThat(log.holds(range)).as("%s, asked for", range).isTrue();
+                assertThat(log.holds(range)).as("%s, requested", range).isTrue();
                 for (long id = range.firstId(); id < range.end(); id++) {
                     byte[] body = log.body(range.queueUid(), id);
                     assertThat(body).isEqualTo(QueueStory.body(range.queueUid(), id, body.length));
@@ -195,7 +196,7 @@ final class FollowerRun {
         installing = 0;
     }
 
-    /** Something that was taken of each queue that it can be asked for: the leader, who reclaims nothing, has all. */
+    /** Picks ranges of taken messages to request. The leader never reclaims, so it has all of them. */
     private List<MessageRange> takenLately() {
         List<MessageRange> taken = new ArrayList<>();
         leader.queues.forEach((uid, figures) -> {
@@ -207,7 +208,7 @@ final class FollowerRun {
         return taken;
     }
 
-    /** Opens what is left of the directory and compares; then catches up with the leader. */
+    /** Recovers the directory, compares it with the expected state, and catches up with the leader. */
     void check(SimulatedDisk left, String story) {
         try (LogFixture f = LogFixture.open(left, LogFixture.SMALL, QueueStory.BODIES)) {
             boolean justInstalled = installing > 0 && f.log.snapshotIndex() == installing;

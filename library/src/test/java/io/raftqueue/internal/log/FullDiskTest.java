@@ -8,7 +8,10 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Below the watermark the node refuses sends; then the device fills up altogether, by others too, and takes go on. */
+/**
+ * Below the watermark the node rejects sends. Takes keep working even when other programs then fill the disk
+ * completely.
+ */
 class FullDiskTest {
     private static final LogOptions OPTIONS =
             LogFixture.SMALL.withSegmentBytes(64 << 10).withWatermark(512 << 10, 0.9);
@@ -24,7 +27,7 @@ class FullDiskTest {
             story.send(1, 4, 500);
         }
         assertThat(story.waiting()).isGreaterThan(1000);
-        // Somebody else takes the rest of the device.
+        // Another program fills the rest of the disk.
         disk.put("foreign", new byte[(int) disk.usableBytes()]);
         assertThat(disk.usableBytes()).isZero();
 
@@ -32,7 +35,7 @@ class FullDiskTest {
             story.take(1, 1);
             story.log.sync();
         }
-        // Even the snapshot that lets the space go has a place: the reserve.
+        // The reserve also has space for the snapshot that frees the segments.
         story.snapshot();
         for (int i = 0; i < 3; i++) {
             f.log.reclaim();
@@ -48,8 +51,8 @@ class FullDiskTest {
     }
 
     /**
-     * The hardest case: messages that are smaller than the entries by which they are taken, in many queues, on a device
-     * of which everybody else has taken the rest.
+     * The worst case: messages smaller than the entries that take them, in many queues, on a disk that other programs
+     * have filled.
      */
     @Test
     void whateverMustGoOnNeverLacksRoom() {
@@ -66,7 +69,7 @@ class FullDiskTest {
         for (int step = 1; story.waiting() > 0; step++) {
             story.take(1 + step % 20, 5);
             if (step % 50 == 0) {
-                story.send(21, 1, 10); // put back
+                story.send(21, 1, 10); // a requeued message
             }
             if (step % 500 == 0) { // every three seconds, a third of a segment later
                 if (f.log.snapshotWouldFreeSpace()) {
@@ -85,7 +88,7 @@ class FullDiskTest {
     @Test
     void theReserveThatWasGivenUpIsNoRoomForSends() {
         SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
-        // What the reserve leaves when a segment was made of it is more than this watermark.
+        // After a segment is allocated from the reserve, the remainder exceeds this watermark.
         LogFixture f = LogFixture.open(disk, OPTIONS.withWatermark(32 << 10, 0.9), QueueStory.BODIES);
         QueueStory story = new QueueStory(f.log);
         f.log.reclaim();
@@ -99,7 +102,7 @@ class FullDiskTest {
         }
         assertThat(disk.usableBytes()).as("%s", f.log.disk()).isGreaterThan(32 << 10);
         assertThat(f.log.disk().belowWatermark())
-                .as("%s, reserve given up", f.log.disk())
+                .as("%s, reserve released", f.log.disk())
                 .isTrue();
         while (story.waiting() > 0) {
             story.take(1, 10);
@@ -128,7 +131,7 @@ class FullDiskTest {
                     }
                 })
                 .isInstanceOf(NoSpaceException.class)
-                .hasMessageContaining("goes on when there is room");
+                .hasMessageContaining("resumes when space is available");
         assertThat(f.log.roomFor(100_000)).isFalse();
         assertThat(f.log.failure()).isNull();
         f.log.saveTermAndVote(9, null);
@@ -136,12 +139,12 @@ class FullDiskTest {
         f.close();
         SimulatedDisk full = disk.killed();
         LogFixture again = LogFixture.open(full, OPTIONS, QueueStory.BODIES);
-        assertThat(again.log.lastIndex()).as("a start needs no room").isEqualTo(last);
+        assertThat(again.log.lastIndex()).as("startup needs no free space").isEqualTo(last);
         assertThat(again.directory.identity().epoch()).isGreaterThan(1);
         assertThat(again.log.term()).isEqualTo(9);
     }
 
-    /** A device may be fuller than full: then what the reserve frees is not there for us. */
+    /** A disk can be overcommitted, so that releasing the reserve frees no usable space. */
     @Test
     void roomThatIsGoneAtTheAppendIsNoFailure() {
         SimulatedDisk disk = new SimulatedDisk().capacity(2 << 20);
@@ -158,12 +161,12 @@ class FullDiskTest {
         assertThat(f.log.failure()).isNull();
         assertThat(f.log.lastIndex()).isZero();
         disk.capacity(4 << 20);
-        assertThat(f.log.tryAppend(large)).as("once there is room").isTrue();
+        assertThat(f.log.tryAppend(large)).as("once there is space").isTrue();
         assertThat(f.log.lastIndex()).isEqualTo(4);
         f.close();
     }
 
-    /** Of the names that the next snapshot brings, a power cut may leave any one. */
+    /** A power cut may preserve any one of the next snapshot's directory changes. */
     @Test
     void aPowerCutAfterARefusedSnapshotLosesNothing() {
         int refusals = 0;
@@ -181,7 +184,7 @@ class FullDiskTest {
                 } catch (NoSpaceException refused) {
                     refusals++;
                 } catch (LogFailedException failed) {
-                    continue; // the snapshot had its name
+                    continue; // the snapshot was already renamed
                 }
                 disk.faultIn(cut, SimulatedDisk.Fault.POWER_CUT);
                 try {
@@ -203,7 +206,9 @@ class FullDiskTest {
         assertThat(refusals).isGreaterThan(20);
     }
 
-    /** Where a write inside a file needs a new block, as on btrfs. The time is noted several times a second. */
+    /**
+     * On btrfs and similar file systems an overwrite needs a new block. The clock is saved several times per second.
+     */
     @Test
     void noRoomForTheTimeIsNoFailure() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -236,14 +241,14 @@ class FullDiskTest {
         }
     }
 
-    /** Where even zeros need a new block. A follower cuts off what a new leader does not have. */
+    /** On such file systems even zeroing needs a new block. A follower truncates entries that a new leader lacks. */
     @Test
     void theReserveHasRoomForACut() {
         for (int full = 1; full <= 10; full++) {
             SimulatedDisk disk = new SimulatedDisk();
             try (LogFixture f = LogFixture.open(disk)) {
                 f.log.reclaim();
-                f.log.append(LogFixture.entries(1, 60, 1, 100)); // of several segments
+                f.log.append(LogFixture.entries(1, 60, 1, 100)); // spans several segments
                 disk.faultIn(full, SimulatedDisk.Fault.NO_SPACE);
                 f.log.truncateFrom(10);
                 assertThat(f.log.failure()).as("at operation %d", full).isNull();

@@ -14,9 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Others fill the file system to the last block. Fetches go on, and nothing that was durable is lost; the log never fails,
- * and goes on by itself when there is room. Also where a write inside a file needs a new block: on btrfs, and on XFS when
- * the directory has a copy.
+ * Other programs fill the file system to the last block. Fetches continue, no durable data is lost, and the log never
+ * fails and resumes when space is available. This includes file systems where an overwrite needs a new block: btrfs,
+ * and XFS when the directory has a copy.
  */
 @Tag("machine")
 @Timeout(180)
@@ -29,11 +29,11 @@ class FullFileSystemsTest {
     private static void tryTaking(QueueStory story, int times) {
         for (int i = 0; i < times; i++) {
             try {
-                story.log.sync(); // what found no room before
+                story.log.sync(); // flushes entries that did not fit earlier
                 story.take(1 + i % 3, 1);
                 story.log.sync();
             } catch (NoSpaceException full) {
-                continue; // asked again
+                continue; // retry
             }
         }
     }
@@ -55,7 +55,7 @@ class FullFileSystemsTest {
             for (int i = 0; i < 3_000; i++) {
                 story.send(1 + i % 3, 2, 500);
             }
-            f.log.reclaim(); // makes the reserve
+            f.log.reclaim(); // creates the reserve
             f.close();
             SmallDisk.run(
                     "cp", "-a", data.toString(), disk.place().resolve("backup").toString());

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The formats on disk, byte for byte: a change here is a new format version, which must still read these. */
+/** Pins the on-disk formats byte for byte. A change here is a new format version, which must still read these bytes. */
 class GoldenBytesTest {
     private static final UUID INCARNATION = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
     private static final Checksum CHECKSUM = new Checksum(INCARNATION);
@@ -174,7 +174,7 @@ class GoldenBytesTest {
             "525156010000000000000002000000290000000000000005019999999900004000800000000000000200000000000000"
                     + "0000000000000000009f6e9f8b";
     private static final String CLOCK = "5251430100000000000000050000000005265c00fffffffffffffffd011c08ae42";
-    /** Behind what older releases write and read. */
+    /** Follows the bytes that older releases write and read. */
     private static final String COMMITTED_MARK = "000000000000000000000000000000003b42a27d";
 
     private static final String MARK = "5251440100000000000000000000000000000001af08f724";

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A snapshot with a true checksum that no log can have written is damage, whatever wrote it. */
+/** A snapshot with a valid checksum but invalid content is treated as corrupt. */
 class ImpossibleSnapshotTest {
     private static final SnapshotFile GOOD = new SnapshotFile(
             new StoredSnapshot(42, 5, 1000, new byte[3], new byte[2]),
@@ -60,10 +60,11 @@ class ImpossibleSnapshotTest {
 
     @ParameterizedTest
     @CsvSource({
-        "1, 11, 14, queue 1 with messages 11 to 13", // that uid twice
+        "1, 11, 14, queue 1 with messages 11 to 13", // duplicate uid
         "2, -1, 14, queue 2 with messages -1 to 13",
         "2, 15, 14, queue 2 with messages 15 to 13",
-        "2, 0, 9223372036854775807, queue 2 with messages 0 to 9223372036854775806" // with the first, more than all
+        "2, 0, 9223372036854775807, queue 2 with messages 0 to 9223372036854775806" // overflows when added to the first
+                                                                                    // queue
     })
     void noQueueIsBelievedBlindly(long uid, long head, long next, String why) {
         SnapshotFile file = new SnapshotFile(
@@ -76,7 +77,7 @@ class ImpossibleSnapshotTest {
         assertRefused(file, 64 + 4 + 3 + 4 + 2 + 4 + 24, why);
     }
 
-    /** They are read at the start; what is stored afterwards could not follow them. */
+    /** Runs are read at startup, and later messages could not be appended after these. */
     @ParameterizedTest
     @CsvSource({"11, 4, 41", "11, 3, 91"})
     void runsBehindTheLastMessageOrTheLastEntryAreRefused(long firstId, int count, long entry) {

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Batches as large as {@code sendAll} allows by default, and messages in them that are read long after. */
+/** Batches of the default maximum size of {@code sendAll}, whose messages are read much later. */
 class LargeBatchesTest {
     private static final LogOptions OPTIONS =
             LogOptions.defaults().withTailCacheBytes(1 << 20).withFsync(false);
@@ -27,7 +27,7 @@ class LargeBatchesTest {
                 .sum();
     }
 
-    /** The threads of a server live long, and each has read one small message of a large batch. */
+    /** Server threads are long-lived, and each may have read one small message of a large batch. */
     @Test
     void aThreadThatReadOneMessageHoldsNoMemory(@TempDir Path directory) throws Exception {
         try (LogFixture f = LogFixture.open(NioDirectory.open(directory), OPTIONS, QueueStory.BODIES)) {
@@ -81,7 +81,7 @@ class LargeBatchesTest {
         }
     }
 
-    /** Else the segment that was made ahead is thrown away, and the raft thread waits for one that is made to measure. */
+    /** Otherwise the preallocated segment is discarded, and the Raft thread waits for a larger one. */
     @Test
     void theLargestBatchFitsIntoTheSegmentThatWasMadeAhead() {
         SlowDisk disk = new SlowDisk(new SimulatedDisk());

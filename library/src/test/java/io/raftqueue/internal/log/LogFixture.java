@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 
-/** A data directory and its log on a simulated disk, everything in one thread. */
+/** A data directory and its log on a simulated disk, running on a single thread. */
 final class LogFixture implements AutoCloseable {
     static final UUID INCARNATION = new UUID(0x1111, 0x2222);
     static final LogOptions SMALL = LogOptions.defaults()
@@ -20,7 +20,7 @@ final class LogFixture implements AutoCloseable {
             .withRetainedBytes(0)
             .withWatermark(0, 0);
 
-    /** Bodies of the tests: the payload is (length, bytes) after each other. */
+    /** Reads test bodies: the payload is a sequence of (length, bytes). */
     static final BodyReader BODIES = (payload, slot) -> {
         ByteBuffer b = ByteBuffer.wrap(payload);
         for (int i = 0; i < slot; i++) {
@@ -41,7 +41,7 @@ final class LogFixture implements AutoCloseable {
         this.log = directory.openLog(options, bodies, LogFixture::apart);
     }
 
-    /** As another thread would run it: if it lacks memory, only the task ends. */
+    /** Runs a task as a background thread would: an OutOfMemoryError ends only the task. */
     static void apart(Runnable task) {
         try {
             task.run();
@@ -80,7 +80,7 @@ final class LogFixture implements AutoCloseable {
         return entries;
     }
 
-    /** Everything in the log, read one by one. */
+    /** Returns all entries of the log, read one by one. */
     List<Entry> all() {
         List<Entry> all = new ArrayList<>();
         for (long i = log.firstIndex(); i <= log.lastIndex(); i++) {

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Each file format that holds entries or messages, and the stream of a transfer, read by what reads them in a node. */
+/** Fuzzes the production readers of each file format that holds entries or messages, and of the transfer stream. */
 public final class LogFuzzTargets {
     private static final long HIGH_TERM = 1L << 40;
     private static final String SEGMENT = SegmentHeader.fileName(1);
@@ -60,7 +60,7 @@ public final class LogFuzzTargets {
         return file;
     }
 
-    /** The first one there is, as the one of segment 1. */
+    /** Returns the first summary on the disk, relabeled as that of segment 1. */
     private static byte[] summaryOf(SimulatedDisk disk) {
         byte[] file = FileFuzzTarget.files(disk, SegmentSummary.SUFFIX).get(0);
         Seals.summary(file, 0, file.length);
@@ -99,7 +99,7 @@ public final class LogFuzzTargets {
         }
     }
 
-    /** A node that has begun and written nothing, whatever term it has promised. */
+    /** Returns the directory of a node with a high term and no entries. */
     private static SimulatedDisk emptyNode() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
@@ -133,7 +133,7 @@ public final class LogFuzzTargets {
             f.log.sync();
         }
         try (LogFixture f = LogFixture.open(disk.crash(n -> false))) {
-            FileFuzzTarget.check(f.log.lastIndex() == last + 1, "what was appended to it");
+            FileFuzzTarget.check(f.log.lastIndex() == last + 1, "the appended entry is durable");
         }
         return true;
     }
@@ -158,7 +158,7 @@ public final class LogFuzzTargets {
             }
             return true;
         } catch (IllegalArgumentException | java.nio.BufferUnderflowException refused) {
-            return false; // what LogParts makes a DamagedLogException of
+            return false; // LogParts turns this into a DamagedLogException
         }
     }
 
@@ -173,7 +173,7 @@ public final class LogFuzzTargets {
             FileFuzzTarget.check(f.log.snapshotIndex() == read.snapshot().index(), "the snapshot's index");
             FileFuzzTarget.check(f.log.lastIndex() >= f.log.snapshotIndex(), "a log that reaches the snapshot");
         } catch (DamagedLogException nothingBehindIt) {
-            FileFuzzTarget.check(nothingBehindIt.getMessage().contains("/simulated"), "where it is");
+            FileFuzzTarget.check(nothingBehindIt.getMessage().contains("/simulated"), "the message names the path");
         }
         return true;
     }
@@ -182,12 +182,12 @@ public final class LogFuzzTargets {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(CARRIED, file);
         CompactedFile carried = CompactedFile.open(disk, CARRIED, 1, LogFixture.INCARNATION, Seals.OURS);
-        FileFuzzTarget.check(carried.segment.messages() <= file.length, "no more messages than there is room for");
+        FileFuzzTarget.check(carried.segment.messages() <= file.length, "no more messages than fit into the file");
         FailureGate gate = new FailureGate(disk.path());
         carried.runs()
                 .forEach((uid, list) -> list.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {
                     byte[] record = carried.read(entry, gate, disk.path());
-                    FileFuzzTarget.check(record != null, "a record it says it has");
+                    FileFuzzTarget.check(record != null, "an indexed record is readable");
                     for (int i = 0; i < count; i++) {
                         CompactedFile.bodyAt(record, slot + i);
                     }
@@ -195,7 +195,7 @@ public final class LogFuzzTargets {
         return true;
     }
 
-    /** What is complete can be installed with all it announced, and after a restart every message that waits is there. */
+    /** A complete transfer installs with all announced messages, and every waiting message survives a restart. */
     private static boolean transfer(byte[] stream) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
@@ -204,7 +204,7 @@ public final class LogFuzzTargets {
             int from = (int) receiver.offset();
             receiver.write(from, Arrays.copyOfRange(stream, from, Math.min(stream.length, from + 1000)));
         }
-        FileFuzzTarget.check(f.log.failure() == null, "a log that goes on: " + f.log.failure());
+        FileFuzzTarget.check(f.log.failure() == null, "the log has not failed: " + f.log.failure());
         if (!receiver.complete()) {
             receiver.close();
             return false;

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code log verify} and {@code log dump} tell, and that they change nothing. */
+/** Tests the output of {@code log verify} and {@code log dump}, and that they change nothing. */
 class LogInspectorTest {
     private static SimulatedDisk stoppedNode() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -62,7 +62,7 @@ class LogInspectorTest {
         assertThat(dumped).last().asString().contains("DAMAGED: /simulated/" + oldest + " at offset");
     }
 
-    /** Whatever the very first start had done when the machine stopped. */
+    /** Crashes the very first start at every operation. */
     @Test
     void aDirectoryThatWasJustBegunIsNotDamaged() {
         SimulatedDisk whole = new SimulatedDisk();

@@ -3,7 +3,7 @@ package io.raftqueue.internal.log;
 import io.raftqueue.stock.Proof;
 import java.util.List;
 
-/** The tests of the log, for the table of the engine's defects. */
+/** Maps the rows of the table of jgroups-raft's defects to the log's tests. */
 public final class LogProofs {
     private LogProofs() {}
 
@@ -11,7 +11,7 @@ public final class LogProofs {
         return Proof.of("EngineDefectsTest." + method, check);
     }
 
-    /** The tests of that row. */
+    /** Returns the tests for a row. */
     public static List<Proof> of(String row) {
         EngineDefectsTest t = new EngineDefectsTest();
         MessagesAndSnapshotsTest messages = new MessagesAndSnapshotsTest();

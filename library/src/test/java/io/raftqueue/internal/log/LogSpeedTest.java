@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Figures of the log beside the raw device, in one run. */
+/** Benchmarks the log against the raw device in one run. */
 @Tag("benchmark")
 class LogSpeedTest {
     private static final int BYTES = 200;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Bodies live in the log until they are taken; a snapshot holds counters only; space comes back. */
+/** Bodies stay in the log until they are taken, a snapshot holds only counters, and disk space is reclaimed. */
 class MessagesAndSnapshotsTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
@@ -106,7 +106,7 @@ class MessagesAndSnapshotsTest {
         }
     }
 
-    /** Another thread reclaims: whoever has just looked where the log begins reads from there. */
+    /** A reader that has just read the first index can still read from it while another thread reclaims. */
     @Test
     void whatWasTheLogsBeginningAMomentAgoIsStillRead() {
         try (LogFixture f = open(new SimulatedDisk())) {
@@ -150,7 +150,7 @@ class MessagesAndSnapshotsTest {
 
         LogFixture after = open(disk.crash(n -> false));
         QueueStory again = new QueueStory(after.log);
-        again.checkBodies("carried, after a restart");
+        again.checkBodies("compacted, after a restart");
         again.take(2, 4);
         again.snapshot();
         for (int i = 0; i < 3; i++) {
@@ -159,7 +159,7 @@ class MessagesAndSnapshotsTest {
         assertThat(((SimulatedDisk) after.disk).list()).noneMatch(name -> name.startsWith("carried-"));
     }
 
-    /** The next segment was cut to nothing, so the full one is the last that holds entries when the log is opened. */
+    /** The next segment was truncated to nothing, so the full one is the last with entries when the log is opened. */
     @Test
     void nothingIsWrittenBehindWhatASummaryTells() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -207,7 +207,7 @@ class MessagesAndSnapshotsTest {
         story.send(5, 1, 10);
     }
 
-    /** The disk was busy when the first one was noted: both are written later, one after the other. */
+    /** The disk was busy when the first snapshot was drafted, so both are written later, in order. */
     @Test
     void aQueueThatCameAndWentAroundTwoNotedSnapshotsDoesNotStopTheNextStart() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -238,7 +238,7 @@ class MessagesAndSnapshotsTest {
             again.log.reclaim();
         }
         assertThat(again.log.body(5, 1))
-                .as("let go by the first snapshot without the queue")
+                .as("released by the first snapshot without the queue")
                 .isNull();
     }
 
@@ -257,7 +257,7 @@ class MessagesAndSnapshotsTest {
             f.log.reclaim();
             assertThat(f.log.firstIndex()).isGreaterThan(before);
             assertThat(f.log.entry(before))
-                    .as("still there for who reads it just now")
+                    .as("still readable for a concurrent reader")
                     .isNotNull();
             long segments = segments((SimulatedDisk) f.disk);
             f.log.reclaim();

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** The small files in which a node keeps who it is, what it has promised, and how far it came. */
+/** Fuzzes a node's small metadata files: identity, term and vote, watermarks, clock and format. */
 public final class NodeFuzzTargets {
     private static final long HIGH_TERM = 1L << 40;
 
@@ -60,7 +60,7 @@ public final class NodeFuzzTargets {
             }
         }
         try (TermAndVote again = TermAndVote.open(disk.crash(n -> false), Seals.OURS)) {
-            FileFuzzTarget.check(again.term() == Math.max(term, HIGH_TERM), "the newest promise");
+            FileFuzzTarget.check(again.term() == Math.max(term, HIGH_TERM), "the last saved term");
         }
         return true;
     }
@@ -69,8 +69,7 @@ public final class NodeFuzzTargets {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(IdentityFile.NAME, file);
         try (IdentityFile found = IdentityFile.openNextEpoch(disk, "", new UUID(0, 0))) {
-            FileFuzzTarget.check(
-                    IdentityFile.read(disk.crash(n -> false)).equals(found.identity()), "the epoch that was begun");
+            FileFuzzTarget.check(IdentityFile.read(disk.crash(n -> false)).equals(found.identity()), "the new epoch");
         }
         return true;
     }
@@ -81,7 +80,7 @@ public final class NodeFuzzTargets {
         try (DurableMark found = DurableMark.open(disk, Seals.OURS)) {
             found.read(0);
             found.write(7, 9);
-            FileFuzzTarget.check(found.read(7) == 9, "the mark that was written");
+            FileFuzzTarget.check(found.read(7) == 9, "the watermark that was written");
         }
         return true;
     }

@@ -9,7 +9,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 
-/** A directory as the first release with this format wrote it: segments, summaries, a carried file and a snapshot. */
+/**
+ * Opens a directory written by the first release of this format: segments, summaries, a compacted file and a snapshot.
+ */
 class OlderDirectoryTest {
     private static SimulatedDisk written() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Somebody who may write to the data directory, but not to another file, has the node do it. */
+/**
+ * A user with write access to the data directory must not be able to make the node overwrite another file through a
+ * symlink.
+ */
 class PlantedLinksTest {
     @TempDir
     private Path directory;

@@ -47,8 +47,7 @@ class PowerCutTest {
             } finally {
                 command("umount", mount.toString());
             }
-            // Another mount namespace may have the file system that was shut down still: its image is mounted as a new
-            // one.
+            // Another mount namespace may still hold the shut-down file system, so a copy of its image is mounted.
             Path copy = directory.resolve("copy.img");
             command("cp", "--sparse=always", image.toString(), copy.toString());
             Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
@@ -105,7 +104,7 @@ class PowerCutTest {
         assertThat(process.waitFor()).as("%s: %s", words[0], said).isZero();
     }
 
-    /** Sends, takes, snapshots and reclaims until the disk is gone; prints what it has called durable. */
+    /** Sends, takes, snapshots and reclaims until the disk fails, printing each durable index. */
     static final class Writer {
         private Writer() {}
 

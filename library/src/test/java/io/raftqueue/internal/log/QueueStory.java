@@ -12,11 +12,11 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * A small state machine over the log: entries send messages to a queue or take some from its head. Its own state is the
- * counters only, as the real one's; the bodies are the log's.
+ * A minimal queue state machine on top of the log: entries send messages to a queue or take them from its head. Like
+ * the real one it holds only counters, and the log holds the bodies.
  */
 final class QueueStory {
-    /** Payload: u8 what, i64 queue, i32 count; a send then has the bodies as length and bytes. */
+    /** Payload: u8 operation, i64 queue, i32 count; a send then has the bodies as length and bytes. */
     static final BodyReader BODIES = (payload, slot) -> {
         ByteBuffer b = ByteBuffer.wrap(payload).position(13);
         for (int i = 0; i < slot; i++) {
@@ -30,7 +30,7 @@ final class QueueStory {
     final SegmentedLog log;
     final TreeMap<Long, long[]> queues = new TreeMap<>();
     long applied;
-    /** One of the three queues of mixed traffic; another one after each drop, for a uid is never used again. */
+    /** The uid of the third queue of the mixed workload. It changes after each drop, because uids are never reused. */
     long third;
 
     private final ArrayDeque<SnapshotDraft> noted = new ArrayDeque<>();
@@ -39,7 +39,7 @@ final class QueueStory {
         this(log, log.lastIndex());
     }
 
-    /** Applies what is there up to the committed index. */
+    /** Restores the snapshot and applies the entries up to the commit index. */
     QueueStory(SegmentedLog log, long committed) {
         this.log = log;
         StoredSnapshot snapshot = log.snapshot();
@@ -129,12 +129,12 @@ final class QueueStory {
         log.publish(draft());
     }
 
-    /** Notes a snapshot that is written some time later, as on a busy disk. */
+    /** Drafts a snapshot to be written later, as on a busy disk. */
     void note() {
         noted.add(draft());
     }
 
-    /** Writes the snapshot that was noted first, or one of now. */
+    /** Publishes the oldest pending draft, or a fresh one if there is none. */
     void publishNoted() {
         log.publish(noted.isEmpty() ? draft() : noted.remove());
     }
@@ -162,7 +162,7 @@ final class QueueStory {
         return queues.values().stream().mapToLong(q -> q[1] - q[0]).sum();
     }
 
-    /** Every waiting message has its body, and it is the right one. */
+    /** Asserts that every waiting message has the correct body. */
     void checkBodies(String story) {
         queues.forEach((uid, figures) -> {
             for (long id = figures[0]; id < figures[1]; id++) {
@@ -171,20 +171,20 @@ final class QueueStory {
                         .as("%s: body of message %s in queue %s", story, id, uid)
                         .isNotNull();
                 if (!Arrays.equals(body, body(uid, id, body.length))) {
-                    throw new AssertionError(story + ": message " + id + " of queue " + uid + " has another's body: "
+                    throw new AssertionError(story + ": message " + id + " of queue " + uid + " has the wrong body: "
                             + new String(body, StandardCharsets.US_ASCII));
                 }
             }
         });
     }
 
-    /** Mostly small; some messages are empty, and some need several segments of the tests. */
+    /** Returns a random body size: usually small, sometimes zero, and sometimes larger than a test segment. */
     static int bytes(Random random) {
         int choice = random.nextInt(40);
         return choice == 0 ? 0 : choice == 1 ? 3_000 + random.nextInt(9_000) : 8 + random.nextInt(200);
     }
 
-    /** One step of mixed traffic. */
+    /** Runs one step of the mixed workload. */
     void step(Random random) {
         long queue = random.nextInt(3) == 0 ? third : 1 + random.nextInt(2);
         int choice = random.nextInt(100);

@@ -12,14 +12,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of a log with a ledger beside it: what was written, what the log has called durable, what it has promised. It may
- * be interrupted anywhere; then {@link #check} tells whether what a restart finds keeps the ledger.
+ * Runs a random workload on a log and tracks the expected state: the written entries, the durable index, and the saved
+ * term and vote. The run may be interrupted anywhere; {@link #check} then compares the recovered log with that state.
  */
 final class RecordedRun {
     private final Random random;
     private final int steps;
 
-    /** What the log holds if nothing is lost. */
+    /** The expected log if nothing is lost. */
     private List<Entry> written = new ArrayList<>();
 
     private long floor;
@@ -34,12 +34,12 @@ final class RecordedRun {
         this.steps = steps;
     }
 
-    /** Opens a log on the disk and drives it, until the end or whatever interrupts it. */
+    /** Opens a log on the disk and runs the workload until it ends or is interrupted. */
     void run(SimulatedDisk disk) {
         run(LogFixture.open(disk));
     }
 
-    /** Opens what an earlier life of this run left, compares, and goes on from there. */
+    /** Recovers the directory of an interrupted run, verifies it, and continues the workload. */
     void goOn(SimulatedDisk left, String story) {
         LogFixture f = LogFixture.open(left);
         compare(f, story);
@@ -66,7 +66,7 @@ final class RecordedRun {
             }
         }
         f.close();
-        if (f.log.failure() == null) { // else another thread has failed, and closing forced nothing
+        if (f.log.failure() == null) { // otherwise another thread failed, and closing did not fsync
             floor = written.size();
         }
     }
@@ -104,7 +104,7 @@ final class RecordedRun {
         written = new ArrayList<>(written.subList(0, (int) index - 1));
     }
 
-    /** Opens what is left of the directory and compares; then shows that the log goes on from there. */
+    /** Recovers the directory, verifies it, and checks that the log accepts further appends. */
     void check(SimulatedDisk left, String story) {
         try (LogFixture f = LogFixture.open(left)) {
             compare(f, story);

@@ -34,11 +34,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever commands came: a snapshot's index of their bodies can be read again, and leads to each of them. More with -Dseeds=N. */
+/**
+ * After any sequence of commands, a snapshot's body index can be restored and locates every body. Run more seeds with
+ * -Dseeds=N.
+ */
 class RestartAfterEveryCommandTest {
     private static final UUID NODE = new UUID(1, 1);
 
-    /** The commands that were not refused in any story. */
+    /** The command types that were applied without rejection in some run. */
     private final Set<Class<?>> applied = new HashSet<>();
 
     @Test
@@ -61,7 +64,7 @@ class RestartAfterEveryCommandTest {
                         .toList());
     }
 
-    /** One story of a node that is killed again and again. */
+    /** One run of a node that is killed repeatedly. */
     private final class Run implements Changes {
         private final Random random;
         private final Map<Long, List<DeliveryCommand.Delivery>> deliveries = new HashMap<>();
@@ -110,7 +113,7 @@ class RestartAfterEveryCommandTest {
             return ((Outcome.Applied) outcome).results();
         }
 
-        /** What was not forced may be lost, and then nobody has heard of it. */
+        /** Kills and restarts the node. Unsynced entries may be lost; they were never acknowledged. */
         private void restart() {
             long durable = log.durableIndex();
             disk = disk.killed();
@@ -158,7 +161,9 @@ class RestartAfterEveryCommandTest {
             }
         }
 
-        /** Some come from clients, each by a session of its own: a restart may forget those before. */
+        /**
+         * Returns a random command. Client commands each use a new session, because a restart may lose earlier ones.
+         */
         private Command command() {
             return random.nextInt(8) > 0 ? plainCommand() : new ClientCommand(++sessions, 1, 0, plainCommand());
         }
@@ -216,7 +221,7 @@ class RestartAfterEveryCommandTest {
             };
         }
 
-        /** Each is another one. */
+        /** Returns a unique message. */
         private MessageBody message() {
             return new MessageBody(new byte[random.nextInt(60)], "text/plain", Map.of(), ++made, null);
         }
@@ -230,7 +235,7 @@ class RestartAfterEveryCommandTest {
             return all.isEmpty() ? 1 : all.get(random.nextInt(all.size())).id();
         }
 
-        /** Some of the newest deliveries, often several of one lease. */
+        /** Returns some of the newest deliveries, often several of one lease. */
         private List<DeliveryCommand.Delivery> given(long uid) {
             List<DeliveryCommand.Delivery> all =
                     deliveries.getOrDefault(uid, List.of(new DeliveryCommand.Delivery(1, 1)));

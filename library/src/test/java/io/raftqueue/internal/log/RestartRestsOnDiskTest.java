@@ -10,15 +10,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A killed process leaves names and bytes that the next one reads from memory, though they are not on disk yet. What the
- * next one does before it has forced them must not rest on them: a power cut may still take them back.
+ * A killed process leaves directory entries and data that exist only in the page cache. The next process must fsync
+ * them before relying on them, because a power cut can still undo them.
  */
 class RestartRestsOnDiskTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
     }
 
-    /** Sends, takes, snapshots, reclaims: killed anywhere, started, cut off a few operations later. */
+    /** Kills a mixed workload at any operation, restarts, and cuts the power a few operations later. */
     @Test
     @Tag("slow")
     void aPowerCutDuringTheStartAfterAKillLosesNothing() {
@@ -74,7 +74,7 @@ class RestartRestsOnDiskTest {
         }
     }
 
-    /** Both copies of a record that spans sectors must not be under way at the same time. */
+    /** The two copies of a record that spans sectors must never be in flight at the same time. */
     @Test
     void aRecordOfSeveralSectorsIsNeverTornInBothCopies() {
         String name = "n".repeat(1000);
@@ -122,7 +122,7 @@ class RestartRestsOnDiskTest {
         assertThat(disk.list()).doesNotContain("snapshot-000000000007.snap.tmp");
     }
 
-    /** Twelve digits are enough for a while; what comes after them is newer, though its name sorts before. */
+    /** An index with more than twelve digits is newer, although its file name sorts first. */
     @Test
     void theNewestSnapshotIsTheOneOfTheHighestIndex() throws Exception {
         SimulatedDisk disk = new SimulatedDisk();

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The compact list answers as a plain map would, whatever the traffic looks like, and stays small. */
+/** The compact list behaves like a plain map for any workload, and stays small. */
 class RunListTest {
     /** Adds runs of mixed shapes to the list and message by message to the model. */
     private static void fill(RunList list, TreeMap<Long, RunList.Place> model, Random random, int runs) {
@@ -32,7 +32,7 @@ class RunListTest {
                 model.put(id + k, new RunList.Place(entry, slot + k));
             }
             id += n;
-            if (shape != 4 || random.nextInt(4) == 0) { // else the next has the same slot of the same entry
+            if (shape != 4 || random.nextInt(4) == 0) { // otherwise the next run shares this slot and entry
                 entry += random.nextInt(5) == 0 ? random.nextInt(200) + 1 : 1;
             }
         }
@@ -41,7 +41,7 @@ class RunListTest {
     private static void compare(RunList list, TreeMap<Long, RunList.Place> model, long fromId) {
         for (long id = Math.max(0, fromId); id <= model.lastKey() + 2; id++) {
             RunList.Place found = list.find(id);
-            if (!Objects.equals(found, model.get(id))) { // a million times: AssertJ would take most of the time
+            if (!Objects.equals(found, model.get(id))) { // runs a million times, so AssertJ would dominate the time
                 assertThat(found).as("id %s", id).isEqualTo(model.get(id));
             }
         }

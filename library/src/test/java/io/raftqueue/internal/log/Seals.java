@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Gives bytes the true checksums and the fixed fields of their format. Without this a fuzzer meets checksums only; with it
- * the reader behind them is met by everything that a faulty writer, or a checksum that fits by chance, could bring.
+ * Gives fuzzed bytes valid checksums and the fixed fields of their format. Without this a fuzzer exercises only the
+ * checksum check; with it, the reader sees whatever a faulty writer or a checksum collision could produce.
  */
 final class Seals {
     static final Checksum OURS = new Checksum(LogFixture.INCARNATION);
@@ -83,7 +83,7 @@ final class Seals {
         }
     }
 
-    /** Gives each frame that still can be found a true checksum, as a sender with bad intentions would. */
+    /** Gives each frame that can still be located a valid checksum, as a malicious sender would. */
     static void frames(byte[] stream) {
         ByteBuffer b = ByteBuffer.wrap(stream);
         for (int at = TransferFormat.MAGIC_BYTES; at + TransferFormat.FRAME_HEAD < stream.length; ) {

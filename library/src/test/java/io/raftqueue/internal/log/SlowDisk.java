@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
 /**
- * A disk on which one operation can take long: a task runs before it, on the thread that asked for it. Operations are
- * named like "create name", "write name", "read name", "force name", "rename from to", "delete name", "sync". Other threads
- * use the disk meanwhile. An {@link UncheckedIOException} of the task is the operation's.
+ * A disk that can stall one operation by running a task before it, on the calling thread. Operations are named like
+ * "create name", "write name", "read name", "force name", "rename from to", "delete name", "sync". Other threads can
+ * use the disk meanwhile. An {@link UncheckedIOException} from the task fails the operation.
  */
 final class SlowDisk implements DiskDirectory {
     private record Delay(Predicate<String> operation, Runnable task) {}

@@ -14,14 +14,14 @@ import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A member that lags gets the newest snapshot with all bodies, piece by piece, and installs it at once or not at all. */
+/** A lagging member receives the newest snapshot with all bodies in chunks, and installs it atomically. */
 @Tag("slow")
 class SnapshotTransferTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
     }
 
-    /** A node with a backlog in three queues, part of it carried, and a snapshot. */
+    /** Returns a node with a snapshot and a partly compacted backlog in three queues. */
     private static QueueStory leader() {
         LogFixture f = open(new SimulatedDisk());
         f.log.saveTermAndVote(4, null);
@@ -73,11 +73,11 @@ class SnapshotTransferTest {
             assertThat(f.log.termAt(leader.applied)).isEqualTo(4);
             assertThat(f.log.lastTime()).isEqualTo(leader.applied * 10);
             QueueStory follower = new QueueStory(f.log);
-            same(follower, leader, "pieces of " + pieceBytes);
+            same(follower, leader, "chunks of " + pieceBytes);
             f.log.saveTermAndVote(4, null);
             follower.send(3, 2, 50);
             f.log.sync();
-            // What was installed is there after the next restart, and the one after that.
+            // The installed snapshot survives two restarts.
             LogFixture again = open(disk.crash(n -> false));
             new QueueStory(again.log).checkBodies("restarted");
             assertThat(again.log.lastIndex()).isEqualTo(leader.applied + 1);
@@ -87,11 +87,11 @@ class SnapshotTransferTest {
         }
     }
 
-    /** As it does when it comes back after the log that it lacks has gone. */
+    /** Happens when a member returns after the entries that it lacks were compacted. */
     @Test
     void whatAMemberHoldsIsNotSentToIt() {
         for (int bodyBytes :
-                new int[] {500, 501}) { // the second is a history of its own, which is never taken for ours
+                new int[] {500, 501}) { // the second size simulates a diverged history, which must not be reused
             QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
             LogFixture f = open(new SimulatedDisk());
             QueueStory follower = new QueueStory(f.log);
@@ -123,7 +123,7 @@ class SnapshotTransferTest {
         }
     }
 
-    /** There is room again, and the entries that waited for it are gone: nobody tries to write them once more. */
+    /** Space is available again and the snapshot replaced the buffered entries, so they must not be written. */
     @Test
     void aMemberThatLackedRoomGoesOnAfterASnapshot() {
         QueueStory leader = leader();
@@ -181,10 +181,12 @@ class SnapshotTransferTest {
             installable += receiver.complete() ? 1 : 0;
             receiver.close();
         }
-        assertThat(installable).as("only what the checksums were made for").isLessThan(200);
+        assertThat(installable)
+                .as("only streams whose checksums were recomputed")
+                .isLessThan(200);
     }
 
-    /** Frames with true checksums whose content cannot be: none may throw, none may be installed. */
+    /** Frames with valid checksums but invalid content must neither throw nor be installed. */
     @Test
     void framesThatCannotBeBeginTheTransferAnew() {
         byte[] none = TransferFormat.snapshotFrame(new TransferredSnapshot(
@@ -293,7 +295,7 @@ class SnapshotTransferTest {
             IncomingSnapshot second = f.log.receiveSnapshot();
             byte[] piece = source.read(0, 3000);
             piece[100] ^= 1;
-            assertThat(second.write(0, piece)).as("begins anew").isZero();
+            assertThat(second.write(0, piece)).as("restarts the transfer").isZero();
             second.close();
         }
         assertThat(disk.list()).noneMatch(name -> name.startsWith("carried-"));
@@ -367,10 +369,10 @@ class SnapshotTransferTest {
             }
         }
         receiver.install();
-        same(new QueueStory(f.log), leader, "after there was room");
+        same(new QueueStory(f.log), leader, "after space was freed");
     }
 
-    /** An fsync that found no room has lost what was written, and the next one would succeed without it. */
+    /** An fsync that failed on a full disk has lost the written data, and a retry would falsely succeed. */
     @Test
     void aDeviceThatIsFullBetweenTwoFilesDelaysTheTransferOnly() {
         QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
@@ -392,7 +394,7 @@ class SnapshotTransferTest {
             disk.faultIn(refused + 1 - opened, SimulatedDisk.Fault.NO_SPACE);
             transfer(leader.log, receiver, 1 << 20);
             receiver.install();
-            same(new QueueStory(open(disk.crash(n -> false)).log), leader, "no room to " + operation);
+            same(new QueueStory(open(disk.crash(n -> false)).log), leader, "no space to " + operation);
         }
     }
 }

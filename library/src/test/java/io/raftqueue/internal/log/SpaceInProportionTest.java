@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The log takes space in proportion to what waits, whatever the traffic was. Everything in 1/256 of the real sizes: segments
- * of 64 KiB for 16 MiB, documents of 4 KiB for 1 MiB.
+ * The log's disk usage is proportional to the backlog for any workload. All sizes are scaled to 1/256: segments of 64
+ * KiB for 16 MiB, documents of 4 KiB for 1 MiB.
  */
 @Tag("campaign")
 class SpaceInProportionTest {
@@ -24,7 +24,7 @@ class SpaceInProportionTest {
         return new QueueStory(LogFixture.open(disk, options, QueueStory.BODIES).log);
     }
 
-    /** As it comes every three seconds. */
+    /** Runs the reclamation that a node runs every three seconds. */
     private static void reclaim(QueueStory story, int times) {
         for (int i = 0; i < times; i++) {
             if (story.log.snapshotWouldFreeSpace()) {
@@ -54,7 +54,7 @@ class SpaceInProportionTest {
             story.snapshot();
             story.log.reclaim();
             assertThat(story.log.disk().belowWatermark())
-                    .as("sends are refused")
+                    .as("sends are rejected")
                     .isFalse();
         }
     }
@@ -72,7 +72,7 @@ class SpaceInProportionTest {
             story.snapshot();
             story.log.reclaim();
             assertThat(story.log.disk().belowWatermark())
-                    .as("sends are refused in round " + i)
+                    .as("sends are rejected in round " + i)
                     .isFalse();
         }
     }
@@ -112,12 +112,14 @@ class SpaceInProportionTest {
         exchange(story, 1_000);
         story.snapshot();
         reclaim(story, 5);
-        assertThat(story.log.firstIndex()).as("it was away for too long").isGreaterThan(lastHeld + 1);
+        assertThat(story.log.firstIndex())
+                .as("the member was down for too long")
+                .isGreaterThan(lastHeld + 1);
         assertThat(story.log.sizeInBytes()).isBetween(35L * SEGMENT, 45L * SEGMENT);
 
         story.log.keepFrom(story.log.lastIndex() + 1);
         reclaim(story, 5);
-        assertThat(story.log.sizeInBytes()).as("it is back").isLessThan(5 * SEGMENT);
+        assertThat(story.log.sizeInBytes()).as("the member has caught up").isLessThan(5 * SEGMENT);
     }
 
     @Test
@@ -142,7 +144,7 @@ class SpaceInProportionTest {
         assertThat(story.log.disk().belowWatermark()).isFalse();
     }
 
-    /** A document is taken at once; a note about each waits for its reader. */
+    /** Each document is taken immediately, while a small message about it stays queued. */
     @Test
     void smallMessagesDoNotHoldTheLargeOnesAroundThem() {
         QueueStory story = open(new SimulatedDisk(), OPTIONS);
@@ -153,10 +155,10 @@ class SpaceInProportionTest {
         reclaim(story, 50);
         assertThat(story.waiting()).isEqualTo(2_000);
         assertThat(story.log.sizeInBytes()).isLessThan(5 * SEGMENT);
-        story.checkBodies("copied forward");
+        story.checkBodies("compacted");
     }
 
-    /** A long backlog is drained one by one; now and then a message comes for a queue that nobody reads. */
+    /** A long backlog is drained one by one, while an occasional message goes to a queue without consumers. */
     @Test
     void aMessageDoesNotHoldTheTakesAroundIt() {
         QueueStory story = open(new SimulatedDisk(), OPTIONS);
@@ -172,7 +174,7 @@ class SpaceInProportionTest {
         assertThat(story.log.sizeInBytes()).isLessThan(8 * SEGMENT);
     }
 
-    /** The large half of a backlog dies late, when each file was found too full to copy long ago. */
+    /** The large messages of a backlog are taken long after each file was found too full to compact. */
     @Test
     void aFileIsLookedAtAgainWhenSomethingInItDied() {
         QueueStory story = open(new SimulatedDisk(), OPTIONS);
@@ -190,10 +192,10 @@ class SpaceInProportionTest {
         reclaim(story, 200);
         assertThat(story.waiting()).isEqualTo(3_600);
         assertThat(story.log.sizeInBytes()).isLessThan(8 * SEGMENT);
-        story.checkBodies("copied forward");
+        story.checkBodies("compacted");
     }
 
-    /** Steady traffic, and now and then a small message for a queue that is read once a month. */
+    /** Steady traffic, with an occasional small message for a queue that is rarely consumed. */
     @Test
     void theNumberOfCarriedFilesDoesNotGrowWithTheAgeOfTheLog() {
         SimulatedDisk disk = new SimulatedDisk();
@@ -212,7 +214,7 @@ class SpaceInProportionTest {
         story.checkBodies("joined");
         f.close();
         try (LogFixture after = LogFixture.open(disk.killed(), LogFixture.SMALL, QueueStory.BODIES)) {
-            new QueueStory(after.log).checkBodies("joined, after a restart");
+            new QueueStory(after.log).checkBodies("merged, after a restart");
         }
     }
 
@@ -255,7 +257,7 @@ class SpaceInProportionTest {
         assertThat(best).isLessThan(TimeUnit.MILLISECONDS.toNanos(50));
     }
 
-    /** Its pieces take hours, and all that is sent meanwhile is taken. */
+    /** The transfer takes hours, and all messages sent meanwhile are taken. */
     @Test
     void aSlowTransferKeepsOnlyWhatItReads() {
         QueueStory story = open(new SimulatedDisk(), OPTIONS);

@@ -7,7 +7,7 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.List;
 import java.util.UUID;
 
-/** The directory of a node that has stopped, to be damaged; and what must be true of whoever starts from it afterwards. */
+/** Builds directories of stopped nodes for tests to corrupt, and checks the outcome of starting from them. */
 final class StoppedNode {
     static final UUID CANDIDATE = new UUID(77, 88);
     static final long LAST = 120;
@@ -28,7 +28,7 @@ final class StoppedNode {
         return disk.killed();
     }
 
-    /** Either all is there and true, or the refusal is of the kind that explains itself. */
+    /** Returns whether the node starts. Asserts that either all data is intact or the error explains the rejection. */
     static boolean starts(SimulatedDisk damaged, String story) {
         SimulatedDisk before = damaged.killed();
         try (LogFixture f = LogFixture.open(damaged)) {
@@ -43,7 +43,7 @@ final class StoppedNode {
             assertThat(f.log.votedFor()).as(story).isEqualTo(CANDIDATE);
             return true;
         } catch (DamagedLogException e) {
-            // The start is counted already, and unreadable copies in slots are written again.
+            // The epoch has already advanced, and unreadable slot copies are rewritten.
             assertThat(e)
                     .as(story)
                     .hasMessageContaining("/simulated/")
@@ -57,7 +57,7 @@ final class StoppedNode {
         return false;
     }
 
-    /** A node with full segments, a snapshot, summaries and a carried file. */
+    /** Returns a directory with full segments, a snapshot, summaries and a compacted file. */
     static SimulatedDisk withMessages() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
@@ -77,7 +77,10 @@ final class StoppedNode {
         return disk.killed();
     }
 
-    /** Bodies are checked when they are read, so damage shows at the start or with the first reader; never as a body. */
+    /**
+     * Returns whether all bodies are served. They are verified when read, so corruption surfaces at startup or on the
+     * first read, never as a wrong body.
+     */
     static boolean servesMessages(SimulatedDisk damaged, String story) {
         try {
             LogFixture f = LogFixture.open(damaged, LogFixture.SMALL, QueueStory.BODIES);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** One thread appends and cuts, another one forces, and its disk hangs. */
+/** One thread appends and truncates while another is stalled in an fsync. */
 @Timeout(180)
 class SyncBesideAppendsTest {
     private final SimulatedDisk disk = new SimulatedDisk();
@@ -27,7 +27,7 @@ class SyncBesideAppendsTest {
         f.close();
     }
 
-    /** Returns when the disk hangs in it. */
+    /** Starts a sync and returns once it is stalled. */
     private CompletableFuture<Void> syncThatHangs() {
         Phaser hangs = new Phaser(2);
         slow.before(operation -> operation.startsWith("force log-"), () -> {
@@ -74,7 +74,7 @@ class SyncBesideAppendsTest {
         goesOn.countDown();
         sync.join();
         assertThat(f.log.durableIndex())
-                .as("what was appended after the force began may not be on disk")
+                .as("entries appended after the fsync started may not be durable")
                 .isEqualTo(3);
         f.log.sync();
         assertThat(f.log.durableIndex()).isEqualTo(9);
@@ -103,7 +103,7 @@ class SyncBesideAppendsTest {
         }
     }
 
-    /** What is in no file yet is in memory only, though that holds more than it is meant for. */
+    /** Unwritten entries stay in the cache, even beyond its size limit. */
     @Test
     void appendsGoOnInTheNextSegmentWhileTheFullOneIsForced() throws Exception {
         List<Entry> all = LogFixture.entries(1, 60, 1, 64);

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a transfer says of taken messages must be possible, and what it says must come. */
+/** The taken messages that a transfer announces must be valid, and all of them must arrive. */
 class TakenMessagesFramesTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
@@ -28,14 +28,14 @@ class TakenMessagesFramesTest {
                 List.of(new MessageRange(4, -5, 3)),
                 List.of(new MessageRange(4, 2, 0)),
                 List.of(new MessageRange(4, 2, -1)),
-                List.of(new MessageRange(4, 9, 2)), // 10 waits
+                List.of(new MessageRange(4, 9, 2)), // message 10 is waiting
                 List.of(new MessageRange(4, 10, 1)),
                 List.of(new MessageRange(4, 2, Long.MAX_VALUE)),
                 List.of(new MessageRange(4, Long.MAX_VALUE, 2)),
                 List.of(new MessageRange(4, Long.MIN_VALUE, Long.MAX_VALUE)),
                 List.of(new MessageRange(5, 2, 1)), // no such queue
                 List.of(new MessageRange(7, 2, 1)),
-                List.of(good, new MessageRange(4, 4, 1)), // in both
+                List.of(good, new MessageRange(4, 4, 1)), // overlapping
                 List.of(good, good),
                 List.of(good, new MessageRange(4, 1, 1)), // in the wrong order
                 List.of(new MessageRange(6, 1, 1), good));
@@ -58,7 +58,7 @@ class TakenMessagesFramesTest {
         }
     }
 
-    /** What was announced must come, all of it and in its order. */
+    /** All announced messages must arrive, in order. */
     @Test
     void messagesThatWereNotAnnouncedSoBeginTheTransferAnew() {
         byte[] first = frame(List.of(new MessageRange(4, 2, 3)));
@@ -78,7 +78,7 @@ class TakenMessagesFramesTest {
         assertThat(completes(frame(List.of()), taken, waiting, end)).isFalse();
     }
 
-    /** Messages 10 and 11 of queue 4 wait, queue 6 is empty. */
+    /** Builds a first frame in which messages 10 and 11 of queue 4 are waiting and queue 6 is empty. */
     private static byte[] frame(List<MessageRange> taken) {
         SnapshotFile file = new SnapshotFile(
                 new StoredSnapshot(9, 1, 1, new byte[0], new byte[0]),
@@ -108,7 +108,7 @@ class TakenMessagesFramesTest {
         IncomingSnapshot receiver = open(new SimulatedDisk()).log.receiveSnapshot();
         write(receiver, frames);
         boolean complete = receiver.complete();
-        assertThat(receiver.offset() > 0).as("taken or begun anew").isEqualTo(complete);
+        assertThat(receiver.offset() > 0).as("either completed or restarted").isEqualTo(complete);
         receiver.close();
         return complete;
     }

@@ -11,13 +11,18 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A snapshot brings also messages that were taken before it, if the leader still has them: for who has yet to read them. */
+/**
+ * A snapshot transfer includes messages taken before it, if the leader still has them, for consumers that have not read
+ * them yet.
+ */
 class TakenMessagesTransferTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
     }
 
-    /** Of 30 messages of queue 1 ten were taken, of 8 of queue 2 all, and queue 3 is no more. */
+    /**
+     * Returns a leader on which 10 of 30 messages of queue 1 and all 8 of queue 2 are taken, and queue 3 is deleted.
+     */
     private static QueueStory leader() {
         QueueStory story = new QueueStory(open(new SimulatedDisk()).log);
         story.log.saveTermAndVote(4, null);
@@ -37,10 +42,10 @@ class TakenMessagesTransferTest {
     private static final List<MessageRange> WANTED = List.of(
             new MessageRange(1, 7, 2),
             new MessageRange(1, 2, 2),
-            new MessageRange(1, 4, 1), // goes on where the one before ends
+            new MessageRange(1, 4, 1), // adjacent to the previous range
             new MessageRange(2, 1, 8),
             new MessageRange(3, 1, 2), // was dropped
-            new MessageRange(9, 1, 5)); // never was
+            new MessageRange(9, 1, 5)); // never existed
 
     private static byte[] stream(SegmentedLog leader, List<MessageRange> wanted) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
@@ -66,7 +71,7 @@ class TakenMessagesTransferTest {
         assertThat(receiver.install()).isNotNull();
     }
 
-    /** Which messages below the head can be read; what is read is right. */
+    /** Returns the readable ids below the head, and verifies their bodies. */
     private static List<Long> readable(SegmentedLog log, long queue, long head) {
         List<Long> readable = new ArrayList<>();
         for (long id = 0; id < head; id++) {
@@ -89,7 +94,7 @@ class TakenMessagesTransferTest {
             received(f.log, stream, pieceBytes).install();
             QueueStory follower = new QueueStory(f.log);
             assertThat(QueueStory.encode(follower.queues)).isEqualTo(QueueStory.encode(leader.queues));
-            follower.checkBodies("what waits");
+            follower.checkBodies("waiting messages");
             assertThat(readable(f.log, 1, 11)).containsExactly(2L, 3L, 4L, 7L, 8L);
             assertThat(readable(f.log, 2, 9)).hasSize(8);
             assertThat(readable(f.log, 3, 5)).isEmpty();
@@ -115,9 +120,13 @@ class TakenMessagesTransferTest {
             follower.send(2, 1, 10_000); // so that there is another file
             assertThat(f.log.snapshotWouldFreeSpace()).isFalse();
             follower.take(1, 11);
-            assertThat(f.log.snapshotWouldFreeSpace()).as("11 of 101 are few").isFalse();
+            assertThat(f.log.snapshotWouldFreeSpace())
+                    .as("11 of 101 is below the threshold")
+                    .isFalse();
             follower.take(1, 1);
-            assertThat(f.log.snapshotWouldFreeSpace()).as("an eighth is much").isTrue();
+            assertThat(f.log.snapshotWouldFreeSpace())
+                    .as("an eighth reaches the threshold")
+                    .isTrue();
             assertThat(follower.draft().live()).containsExactly(new LiveQueue(1, 1913, 2001), new LiveQueue(2, 1, 2));
         }
     }
@@ -139,7 +148,7 @@ class TakenMessagesTransferTest {
         assertThat(disk.list()).noneMatch(name -> name.startsWith("carried-"));
     }
 
-    /** Else the first call would lose them with the file that brought them. */
+    /** Otherwise the first reclaim would delete them with the file that they arrived in. */
     @Test
     void theyMoveWithWhatIsCopiedForward() {
         QueueStory leader = leader();
@@ -188,7 +197,7 @@ class TakenMessagesTransferTest {
         assertThat(stream(leader.log, WANTED)).isEqualTo(stream(leader.log, List.of()));
     }
 
-    /** Its own copy has gaps. */
+    /** The forwarding member's copy has gaps. */
     @Test
     void whoWasBroughtThemPassesThemOn() {
         QueueStory leader = leader();
@@ -201,7 +210,7 @@ class TakenMessagesTransferTest {
         new QueueStory(third.log).checkBodies("third");
     }
 
-    /** A range may reach to what waits, or say the same as another. */
+    /** A range may extend into the waiting messages or overlap another range. */
     @Test
     void nothingTravelsTwice() {
         QueueStory leader = leader();

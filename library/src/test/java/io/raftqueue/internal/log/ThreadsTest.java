@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The raft thread appends and applies, others force, publish, reclaim and read bodies: on real files, all at once. */
+/** The Raft thread appends and applies while other threads fsync, publish, reclaim and read bodies, on real files. */
 @Timeout(180)
 class ThreadsTest {
     private static final int ROUNDS = 6_000;
@@ -57,7 +57,7 @@ class ThreadsTest {
             assertThat(read).hasPositiveValue();
             assertThat(log.failure()).isNull();
             assertThat(log.sizeInBytes())
-                    .as("what was taken gave its space back")
+                    .as("the space of taken messages was reclaimed")
                     .isLessThan(story.applied * 900);
         } finally {
             over.set(true);
@@ -108,7 +108,7 @@ class ThreadsTest {
         long id = from + random.nextLong(to - from);
         byte[] body = log.body(1, id);
         if (body == null) {
-            assertThat(id).as("only what was taken meanwhile may be gone").isLessThan(head.get());
+            assertThat(id).as("only concurrently taken messages may be missing").isLessThan(head.get());
         } else {
             assertThat(body).isEqualTo(QueueStory.body(1, id, body.length));
             read.incrementAndGet();

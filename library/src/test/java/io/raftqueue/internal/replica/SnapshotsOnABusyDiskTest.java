@@ -92,7 +92,10 @@ class SnapshotsOnABusyDiskTest {
                 story.within(10, refused::isDone);
                 assertThat(refused).isCompletedExceptionally();
             }
-            assertThat(lines.told()).singleElement().asString().contains("no room for a snapshot in /simulated");
+            assertThat(lines.told())
+                    .singleElement()
+                    .asString()
+                    .contains("not enough disk space for a snapshot in /simulated");
             node.disk.refuse("none");
             CompletableFuture<Void> written = node.core.snapshots.take();
             story.within(10, written::isDone);

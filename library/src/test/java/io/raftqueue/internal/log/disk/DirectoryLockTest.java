@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two applications of one server have the classes twice, each by a class loader of its own. */
+/** Two applications in one server each load the classes with their own class loader. */
 class DirectoryLockTest {
     private static Object open(ClassLoader classes, Path directory) throws Exception {
         return classes.loadClass(NioDirectory.class.getName())

@@ -7,21 +7,22 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * A file of a {@link SimulatedDisk}. Behind the end of an array are zeros, up to the size: files are made of zeros ahead
- * of their use. An array may be that of a write, or of the file before a restart: it is copied when it changes.
+ * The content of a file on a {@link SimulatedDisk}. Bytes between the end of an array and the file size are implicit
+ * zeros, because files are preallocated. Arrays may be shared with a write or with the file before a restart, and are
+ * copied on write.
  */
 final class SimulatedContent {
     private static final byte[] NOTHING = new byte[0];
     private static final byte[] ZEROS = new byte[256 << 10];
 
-    /** What one write left at {@code position}; {@code bytes} is null for zeros. */
+    /** One write at {@code position}; {@code bytes} is null for zeros. */
     @SuppressWarnings("ArrayRecordComponent")
     private record Piece(int position, byte[] bytes, int length) {
         int end() {
             return position + length;
         }
 
-        /** The part from {@code at} to {@code to}; of zeros only what the array has. */
+        /** Copies the part from {@code at} to {@code to}. Zeros are copied only within the array. */
         void copyTo(byte[] file, int at, int to) {
             if (bytes != null) {
                 System.arraycopy(bytes, at, file, position + at, to - at);
@@ -30,18 +31,18 @@ final class SimulatedContent {
             }
         }
 
-        /** Whether nothing of what the array holds remains. */
+        /** Whether this write overwrites the entire array. */
         boolean covers(byte[] file) {
             return position == 0 && bytes != null && bytes.length >= file.length;
         }
 
-        /** How long an array must be to hold it. */
+        /** Returns the array length needed to hold this write. */
         int reach(int to) {
             return bytes == null ? 0 : position + to;
         }
     }
 
-    /** Counts what a power cut decides on: the sectors and names of one directory, in order. */
+    /** Numbers, in order, the sectors and directory entries whose survival a power cut decides. */
     static final class Decisions {
         int next;
     }
@@ -79,7 +80,7 @@ final class SimulatedContent {
         }
     }
 
-    /** Fetches {@code length} bytes of the source. */
+    /** Writes {@code length} bytes of the source. */
     void write(ByteBuffer source, int position, int length) {
         write(new Piece(position, take(source, length), length));
     }
@@ -129,12 +130,12 @@ final class SimulatedContent {
         durableSize = size;
     }
 
-    /** A force failed: Linux drops what it did not write, and the next force succeeds without it. */
+    /** Simulates a failed fsync: Linux drops the unwritten pages, and the next fsync succeeds without them. */
     void lose() {
         unforced.clear();
     }
 
-    /** What a power cut leaves of it. */
+    /** Returns the content after a power cut. */
     SimulatedContent after(IntPredicate survives, Decisions decisions) {
         byte[] bytes = durable;
         ownsDurable = false;
@@ -157,7 +158,7 @@ final class SimulatedContent {
         return SimulatedContent.of(bytes, end);
     }
 
-    /** The next bytes; null for zeros only, which need no memory. */
+    /** Consumes the next bytes. Returns null if they are all zeros, which need no memory. */
     private static byte[] take(ByteBuffer source, int length) {
         int from = source.position();
         source.position(from + length);

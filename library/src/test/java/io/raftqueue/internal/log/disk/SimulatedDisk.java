@@ -13,14 +13,14 @@ import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 
 /**
- * A directory in memory that keeps apart what was written and what was forced. {@link #crash} makes the directory that a
- * machine would find after a power cut: forced bytes and synced names, and of the rest whatever the caller lets survive,
- * in pieces of a sector. At any chosen operation it can end the run, or answer with an error. One thread at a time.
+ * An in-memory directory that distinguishes written from fsynced data. {@link #crash} returns the directory after a
+ * power cut: the fsynced bytes and directory entries, plus the unsynced sectors that the caller lets survive. A crash
+ * or an error can be injected at any operation. Not thread-safe.
  */
 public final class SimulatedDisk implements DiskDirectory {
     public static final int SECTOR = 512;
 
-    /** What happens instead of the chosen operation. */
+    /** The fault to inject at the chosen operation. */
     public enum Fault {
         /** The machine stops before the operation: it and all later ones throw {@link PowerCut}. */
         POWER_CUT,
@@ -28,11 +28,11 @@ public final class SimulatedDisk implements DiskDirectory {
         NO_SPACE,
         /** The JVM has no memory for the operation. */
         NO_MEMORY,
-        /** Half of the bytes are written and the count is told; for other operations no fault. */
+        /** A write stores half of its bytes and returns that count; other operations are unaffected. */
         SHORT_WRITE
     }
 
-    /** The machine has stopped; not an IOException, for nothing may handle it. */
+    /** Thrown once the machine has lost power. Not an IOException, because no code may handle it. */
     public static final class PowerCut extends Error {
         private static final long serialVersionUID = 1L;
 
@@ -77,7 +77,7 @@ public final class SimulatedDisk implements DiskDirectory {
         this.tracing = tracing;
     }
 
-    /** The n-th changing operation from now on (1 = the next) meets the fault; 0 takes the fault back. */
+    /** Injects the fault at the n-th mutating operation from now (1 = the next); 0 cancels it. */
     public SimulatedDisk faultIn(long n, Fault newFault) {
         faultAt = n == 0 ? -1 : operations + n;
         fault = newFault;
@@ -89,30 +89,30 @@ public final class SimulatedDisk implements DiskDirectory {
         return this;
     }
 
-    /** There is no room for new files whose names begin like this. */
+    /** Makes creating files with this name prefix fail as on a full disk. */
     public void refuse(String beginning) {
         refused = beginning;
     }
 
-    /** How long each force takes, in time that {@link #waited} tells. */
+    /** Sets the simulated latency of each fsync, which {@link #drainFsyncNanos} reports. */
     public SimulatedDisk forcesTake(LongSupplier nanos) {
         forceNanos = nanos;
         return this;
     }
 
-    /** The time that forces took since the last call. */
+    /** Returns the simulated time spent in fsync since the last call. */
     public long waited() {
         long nanos = waited;
         waited = 0;
         return nanos;
     }
 
-    /** Bytes of all files. */
+    /** Returns the total size of all files. */
     public long used() {
         return used;
     }
 
-    /** Files that are open, each as often as it was opened. */
+    /** Returns the number of open file handles. */
     public int open() {
         return open;
     }
@@ -122,7 +122,7 @@ public final class SimulatedDisk implements DiskDirectory {
         return off;
     }
 
-    /** Changing operations so far: create, write, force, rename, delete, sync. */
+    /** Returns the number of mutating operations so far: create, write, force, rename, delete, sync. */
     public long operations() {
         return operations;
     }
@@ -131,7 +131,10 @@ public final class SimulatedDisk implements DiskDirectory {
         return trace;
     }
 
-    /** The same directory after a power cut. {@code survives} decides for each unforced sector and unsynced name, in order. */
+    /**
+     * Returns the directory after a power cut. {@code survives} decides for each unsynced sector and directory entry,
+     * in order.
+     */
     public SimulatedDisk crash(IntPredicate survives) {
         SimulatedDisk after = new SimulatedDisk(tracing);
         after.capacity = capacity;
@@ -147,7 +150,7 @@ public final class SimulatedDisk implements DiskDirectory {
         return after;
     }
 
-    /** The same directory after the end of the process: nothing is lost, the lock is free. */
+    /** Returns the directory after the process is killed: nothing is lost, and the lock is free. */
     public SimulatedDisk killed() {
         SimulatedDisk after = new SimulatedDisk(tracing);
         after.capacity = capacity;
@@ -156,7 +159,7 @@ public final class SimulatedDisk implements DiskDirectory {
         return after;
     }
 
-    /** The end of the process only: the machine keeps what was not forced, and may still lose it. */
+    /** Simulates a process restart: unsynced data stays in the page cache and may still be lost. */
     public SimulatedDisk restarted() {
         off = false;
         lockedBy = null;
@@ -165,7 +168,7 @@ public final class SimulatedDisk implements DiskDirectory {
         return this;
     }
 
-    /** Puts a file there, durable; for damage by hand. */
+    /** Durably stores a file, for injecting corruption. */
     public void put(String name, byte[] bytes) {
         remove(name);
         add(name, SimulatedContent.of(bytes.clone(), bytes.length));

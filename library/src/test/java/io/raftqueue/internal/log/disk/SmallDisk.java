@@ -14,7 +14,7 @@ public final class SmallDisk implements AutoCloseable {
         EXT4("mkfs.ext4", "-q", "-F", "-m", "0"),
         /** Shares blocks between a file and its copy. */
         XFS("mkfs.xfs", "-q", "-f", "-m", "reflink=1"),
-        /** Writes every block to a new place. */
+        /** Copy-on-write: writes every block to a new location. */
         BTRFS("mkfs.btrfs", "-q", "-f"),
         TMPFS();
 
@@ -33,7 +33,11 @@ public final class SmallDisk implements AutoCloseable {
         this.place = place;
     }
 
-    /** @throws IOException if this machine cannot mount one; its message says why */
+    /**
+     * Creates and mounts a file system.
+     *
+     * @throws IOException if this machine cannot mount it; the message says why
+     */
     public static SmallDisk mount(Kind kind, Path directory, int megabytes) throws IOException {
         Path image = directory.resolve("image");
         Path place = Files.createDirectories(directory.resolve("mounted"));
@@ -53,7 +57,7 @@ public final class SmallDisk implements AutoCloseable {
         return place;
     }
 
-    /** Until not a single block is free. */
+    /** Fills the file system until no block is free. */
     public void fill() throws IOException {
         for (int size = 1 << 20; size >= 4096; size /= 16) {
             write(place.resolve("filler" + size), size);
