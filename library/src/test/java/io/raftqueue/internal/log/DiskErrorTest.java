@@ -174,7 +174,7 @@ class DiskErrorTest {
         assertThat(told)
                 .singleElement()
                 .asString()
-                .contains("forcing entries 1 to 3", "Input/output error", "start the node again");
+                .contains("forcing entries 1 to 3", "Input/output error", "restart the node");
         f.close();
     }
 
