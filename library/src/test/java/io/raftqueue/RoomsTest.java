@@ -305,19 +305,8 @@ class RoomsTest {
     }
 
     @Test
-    void theNodePackagesHaveNoCycles() {
-        slices().matching("io.raftqueue.internal.(**)")
-                .should()
-                .beFreeOfCycles()
-                .check(CLASSES.that(resideInAPackage(INNER + "node..")));
-    }
-
-    @Test
-    void theHttpPackagesHaveNoCycles() {
-        slices().matching("io.raftqueue.internal.http.(*)..")
-                .should()
-                .beFreeOfCycles()
-                .check(CLASSES);
+    void internalPackagesHaveNoCycles() {
+        slices().matching(INNER + "(**)").should().beFreeOfCycles().check(CLASSES);
     }
 
     @Test
@@ -342,12 +331,6 @@ class RoomsTest {
                 .contains(Stream.of(PeerMessage.class.getPermittedSubclasses())
                         .map(Class::getName)
                         .toArray(String[]::new));
-    }
-
-    @Test
-    void theReplicaPackagesHaveNoCycles() {
-        JavaClasses replica = CLASSES.that(resideInAPackage(REPLICA + ".."));
-        slices().matching(INNER + "(**)").should().beFreeOfCycles().check(replica);
     }
 
     @Test
