@@ -81,7 +81,7 @@ public final class BackupReader {
         try {
             return reader.read();
         } catch (IllegalArgumentException | BufferUnderflowException nonsense) {
-            throw reader.damaged("what it says cannot be (" + nonsense.getMessage() + ")");
+            throw reader.damaged("its content is invalid (" + nonsense.getMessage() + ")");
         }
     }
 
@@ -93,7 +93,7 @@ public final class BackupReader {
         long magic = ByteBuffer.wrap(bytes(Long.BYTES)).getLong();
         if (magic >>> 8 != BackupFormat.MAGIC >>> 8) {
             at = 0;
-            throw damaged("it does not begin as a backup does");
+            throw damaged("it has no backup header");
         } else if (magic != BackupFormat.MAGIC) {
             throw new DamagedBackupException("it has format " + (magic & 0xFF)
                     + ", and this release reads up to 1: use the release that wrote it, or a newer one");
@@ -101,7 +101,7 @@ public final class BackupReader {
         BackupOrigin origin = BackupFormat.origin(payload(frame(), BackupFormat.ORIGIN));
         byte[] begin = bytes(TransferFormat.MAGIC_BYTES);
         if (ByteBuffer.wrap(begin).getLong() != TransferFormat.MAGIC) {
-            throw damaged("its snapshot has another format");
+            throw damaged("its snapshot has an unsupported format");
         }
         sink.take(begin);
         byte[] first = frame();
@@ -110,12 +110,12 @@ public final class BackupReader {
         long messages = messages(snapshot.messages());
         byte[] last = frame();
         if (ByteBuffer.wrap(payload(last, TransferFormat.END)).getLong() != messages) {
-            throw damaged("it lacks messages");
+            throw damaged("messages are missing");
         }
         sink.take(last);
         long end = at;
         if (in.read() >= 0) {
-            throw damaged("something follows its end");
+            throw damaged("it has trailing data");
         }
         StoredSnapshot stored = snapshot.file().snapshot();
         return new Content(origin, stored.index(), stored.term(), messages, end);
@@ -130,7 +130,7 @@ public final class BackupReader {
                 int count = CompactedFile.messagesIn(payload);
                 ByteBuffer b = ByteBuffer.wrap(payload);
                 if (b.getLong(0) != range.queueUid() || b.getLong(8) != id || count > range.end() - id) {
-                    throw damaged("it lacks messages");
+                    throw damaged("messages are missing");
                 }
                 sink.take(frame);
                 id += count;
@@ -161,7 +161,7 @@ public final class BackupReader {
 
     private byte[] payload(byte[] frame, byte type) throws IOException {
         if (frame[0] != type) {
-            throw damaged("a part of type " + frame[0] + " is where one of type " + type + " belongs");
+            throw damaged("found a frame of type " + frame[0] + " where type " + type + " was expected");
         }
         int end = frame.length - TransferFormat.FRAME_TAIL;
         return Arrays.copyOfRange(frame, TransferFormat.FRAME_HEAD, end);
@@ -174,7 +174,7 @@ public final class BackupReader {
         byte[] read = in.readNBytes(count);
         at += read.length;
         if (read.length < count) {
-            throw damaged(at == 0 ? "it is empty" : "it is cut off");
+            throw damaged(at == 0 ? "it is empty" : "it is truncated");
         }
         return read;
     }

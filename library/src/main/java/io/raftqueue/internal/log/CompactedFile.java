@@ -115,7 +115,7 @@ final class CompactedFile {
             b.position(b.position() + length);
         }
         if (count <= 0 || b.hasRemaining()) {
-            throw new IllegalArgumentException(count + " messages, and " + b.remaining() + " bytes behind them");
+            throw new IllegalArgumentException(count + " messages, and " + b.remaining() + " trailing bytes");
         }
         return count;
     }

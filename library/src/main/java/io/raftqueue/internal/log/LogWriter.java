@@ -213,7 +213,7 @@ final class LogWriter {
         } catch (DiskFullException full) {
             return false;
         } catch (IOException e) {
-            throw parts.gate.fail("forcing entries " + (durable + 1) + " to " + written + " to disk", e);
+            throw parts.gate.fail("syncing entries " + (durable + 1) + " to " + written + " to disk", e);
         } finally {
             files.unlock();
         }

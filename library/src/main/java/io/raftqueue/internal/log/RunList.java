@@ -50,7 +50,7 @@ final class RunList {
                 return value;
             }
         }
-        throw new IllegalArgumentException("a number has more than ten bytes");
+        throw new IllegalArgumentException("a varint is longer than ten bytes");
     }
 
     boolean isEmpty() {
@@ -277,7 +277,7 @@ final class RunList {
         for (long i = 0; i < groups; i++) {
             group.read(in, id, entry);
             if (!group.isPossible(id, entry)) {
-                throw new IllegalArgumentException("impossible runs");
+                throw new IllegalArgumentException("invalid runs");
             }
             id = group.nextId();
             entry = group.lastEntry();

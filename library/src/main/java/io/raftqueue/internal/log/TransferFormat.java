@@ -71,9 +71,9 @@ final class TransferFormat {
         SnapshotFile file = new SnapshotFile(
                 new StoredSnapshot(index, term, time, state, configuration), index, 0, index + 1, queues, new byte[1]);
         TransferredSnapshot transferred = new TransferredSnapshot(file, taken);
-        String impossible = in.hasRemaining() ? in.remaining() + " bytes behind it" : transferred.impossible();
+        String impossible = in.hasRemaining() ? in.remaining() + " trailing bytes" : transferred.impossible();
         if (impossible != null) {
-            throw new IllegalArgumentException("a snapshot that cannot be: " + impossible);
+            throw new IllegalArgumentException("invalid snapshot: " + impossible);
         }
         return transferred;
     }

@@ -84,7 +84,7 @@ class BackupTest {
                     .isInstanceOf(DamagedBackupException.class);
         }
         assertThatThrownBy(() -> check(Arrays.copyOf(backup, backup.length + 1)))
-                .hasMessageContaining("follows its end");
+                .hasMessageContaining("has trailing data");
         assertThat(f.log.snapshotIndex()).isZero();
         assertThat(BackupReader.restore(new ByteArrayInputStream(backup), f.log).messages())
                 .isEqualTo(4);

@@ -163,7 +163,7 @@ class DiskErrorTest {
         disk.faultIn(1, Fault.IO_ERROR);
         assertThatThrownBy(f.log::sync)
                 .isInstanceOf(LogFailedException.class)
-                .hasMessageContaining("forcing entries 1 to 3")
+                .hasMessageContaining("syncing entries 1 to 3")
                 .hasMessageContaining("Input/output error");
         assertThat(f.log.failure()).isNotNull();
         assertThat(f.log.durableIndex()).isZero();
@@ -174,7 +174,7 @@ class DiskErrorTest {
         assertThat(told)
                 .singleElement()
                 .asString()
-                .contains("forcing entries 1 to 3", "Input/output error", "restart the node");
+                .contains("syncing entries 1 to 3", "Input/output error", "restart the node");
         f.close();
     }
 

@@ -148,7 +148,7 @@ class OperatorCommandsTest {
             Files.writeString(file, "an older one.");
             Typed shorter = queue("backup", file.toString(), "--server=" + address);
             assertThat(shorter.code()).isEqualTo(1);
-            assertThat(shorter.err()).contains("not a complete backup (it is cut off, at byte");
+            assertThat(shorter.err()).contains("not a complete backup (it is truncated, at byte");
         } finally {
             server.stop(0);
         }
