@@ -105,7 +105,7 @@ final class Segment {
         return messages;
     }
 
-    /** Adds to {@link #messages()}. Only for the raft thread and recovery. */
+    /** Adds to {@link #messages()}. Only for the Raft thread and recovery. */
     void countMessages(long more) {
         long before = messages;
         messages = before + more;

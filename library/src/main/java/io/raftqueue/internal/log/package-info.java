@@ -32,7 +32,7 @@
  * }
  * }</pre>
  *
- * <p><b>Threads.</b> The raft thread appends, truncates, saves term and vote, reports stored and removed messages to
+ * <p><b>Threads.</b> The Raft thread appends, truncates, saves term and vote, reports stored and removed messages to
  * the index, and drafts and installs snapshots. Either it or one other thread fsyncs the log. One thread writes and
  * sends snapshots and frees space; another preallocates the next segment. Any thread may read. There are two locks,
  * always taken in this order: {@code SnapshotStore.publishing} to publish, install, copy or delete, then
