@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * What happens to the others while one member freezes or another comes in. The bounds allow for a busy machine; {@code
- * -Dqueue.strict=true} asks for those of an idle one.
+ * Measures the effect on clients while one member is frozen or a new one joins. The bounds allow for a busy machine;
+ * {@code -Dqueue.strict=true} selects those for an idle one.
  */
 @Tag("campaign")
 class LoadIT {
@@ -54,7 +54,7 @@ class LoadIT {
             assertThat(meanwhile).as("sends a second, before: %s", usual).isGreaterThan(usual * (STRICT ? 0.8 : 0.1));
             assertThat(load.failed()).isZero();
         }
-        await("the frozen one has caught up")
+        await("the frozen follower has caught up")
                 .atMost(NodeProcess.SOON)
                 .until(() -> cluster.node(frozen)
                         .stat("applied_index")
@@ -79,7 +79,7 @@ class LoadIT {
                     .atMost(STRICT ? Duration.ofSeconds(15) : NodeProcess.SOON)
                     .pollInterval(Duration.ofMillis(50))
                     .until(() -> isVoterWithLittleLag(cluster.node(cluster.leader()), "node04"));
-            System.out.printf("a joiner was a voter after %d ms%n", (System.nanoTime() - began) / 1_000_000);
+            System.out.printf("the new node became a voter after %d ms%n", (System.nanoTime() - began) / 1_000_000);
 
             pass(Duration.ofSeconds(2));
             assertThat(load.failed()).isZero();

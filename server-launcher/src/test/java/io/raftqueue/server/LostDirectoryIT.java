@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A replaced disk must never vote with no memory of what it acknowledged. */
+/** A node whose disk was replaced must never vote, because it no longer has the entries that it acknowledged. */
 @Tag("campaign")
 class LostDirectoryIT {
     private static final int MESSAGES = 300;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The packaged jar, started as a user starts it. */
+/** Starts the packaged jar as a user would. */
 class MainIT {
     @RegisterExtension
     final Processes processes = new Processes();
@@ -50,14 +50,14 @@ class MainIT {
                 .contains("-Dlogback.configurationFile=logbak.xml does not exist");
     }
 
-    /** What the JVM took for the start, it would keep. */
+    /** By default the JVM would keep the memory that it used during startup. */
     @Test
     @Tag("campaign")
     void anIdleNodeGivesMemoryBack() {
         NodeProcess node = processes.start("-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d"
                 .formatted(processes.freePort(), processes.freePort()));
         Path status = Path.of("/proc", Long.toString(node.pid()), "status");
-        assumeTrue(Files.exists(status), "only Linux tells what a process takes");
+        assumeTrue(Files.exists(status), "only Linux reports the memory of a process");
 
         await().atMost(NodeProcess.SOON)
                 .untilAsserted(() -> assertThat(Files.readAllLines(status))

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Who comes in, who is refused, and that a refusal changes nothing. */
+/** Tests which nodes may join, which are rejected, and that a rejection changes nothing. */
 @Tag("campaign")
 class MembershipIT {
     @RegisterExtension
@@ -19,7 +19,7 @@ class MembershipIT {
         return "{\"id\":\"%s\",\"address\":\"%s\"}".formatted(id, address);
     }
 
-    /** A node with flags of its own; returns its raft address through {@code raft}. */
+    /** Starts a node with the given flags and Raft port. */
     private NodeProcess start(String flags, int raft) {
         return processes.start(flags + " -raddr=localhost:" + raft + " -haddr=localhost:" + processes.freePort());
     }
@@ -40,7 +40,7 @@ class MembershipIT {
         assertThat(cluster.node(1)
                         .post("/join", joinBody("node04", "localhost:" + raft))
                         .status())
-                .as("joining again is no error")
+                .as("joining is idempotent")
                 .isEqualTo(201);
         assertThat(fourth.get("/recieve").body()).contains("\"before\"");
     }
@@ -98,7 +98,7 @@ class MembershipIT {
         cluster.node(1).awaitLine("node02 is follower in cluster \\S+ \\(leader node01, 2 members\\)");
     }
 
-    /** Its own asking to be brought in must not undo what somebody decided after it was in. */
+    /** A node's own join retries must not undo a removal that happened after it joined. */
     @Test
     void whoIsRemovedRightAfterItCameInStaysOut() throws Exception {
         var cluster = new SeedCluster(processes).startAll();
@@ -110,7 +110,7 @@ class MembershipIT {
 
         assertThat(cluster.node(0).delete("/members/node04").status()).isEqualTo(204);
 
-        await("three voters, and no more")
+        await("three voters, permanently")
                 .during(Duration.ofSeconds(4))
                 .atMost(NodeProcess.SOON)
                 .until(() -> SeedCluster.voters(cluster.node(0)) == 3);

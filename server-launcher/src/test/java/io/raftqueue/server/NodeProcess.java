@@ -24,15 +24,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** The packaged jar as a process of its own: started as a user starts it, watched, frozen, killed. */
+/** The packaged jar running as a separate process, which a test can observe, freeze and kill. */
 public final class NodeProcess implements AutoCloseable {
-    /** What takes a second or two elsewhere can take this long on a machine that has much else to do. */
+    /** Default timeout. What usually takes a second or two can take this long on a busy machine. */
     public static final Duration SOON = Duration.ofSeconds(90);
 
     static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
-    /** Nodes say this of others, or of their disk, where the machine stands still for some seconds. */
+    /** Warnings that nodes log about peers or their disk when the machine stalls for a few seconds. */
     private static final Pattern OF_A_SLOW_MACHINE = Pattern.compile(
             ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|nearly full|has enough space again|has capacity again|still not closed).*");
 
@@ -55,7 +55,7 @@ public final class NodeProcess implements AutoCloseable {
     /**
      * Starts {@code java -jar queue.jar}.
      *
-     * @param commandLine what follows the jar, split at blanks
+     * @param commandLine the arguments after the jar, separated by spaces
      */
     static NodeProcess start(Path workingDirectory, String commandLine) {
         return start(workingDirectory, commandLine, Map.of());
@@ -115,11 +115,11 @@ public final class NodeProcess implements AutoCloseable {
         return err;
     }
 
-    /** The lines of stderr, without those that only a slow machine brings about. */
+    /** Returns the lines of stderr, except audit lines and warnings caused only by a slow machine. */
     List<String> complaints() {
         return err.stream()
                 .filter(line -> !OF_A_SLOW_MACHINE.matcher(line).matches())
-                .filter(line -> !line.contains(" AUDIT ")) // says what clients did
+                .filter(line -> !line.contains(" AUDIT ")) // records client actions, not problems
                 .toList();
     }
 
@@ -131,12 +131,12 @@ public final class NodeProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** Waits for a whole line of stdout. */
+    /** Waits for a line of stdout that fully matches the regular expression. */
     public NodeProcess awaitLine(String regex) {
         Pattern pattern = Pattern.compile(regex);
         await(regex).atMost(SOON).pollInterval(Duration.ofMillis(10)).until(() -> {
             if (!process.isAlive() && !anyMatches(pattern)) {
-                throw new AssertionError("ended before it printed '" + regex + "': " + this);
+                throw new AssertionError("exited before it printed '" + regex + "': " + this);
             }
             return anyMatches(pattern);
         });
@@ -151,10 +151,10 @@ public final class NodeProcess implements AutoCloseable {
         return awaitExit(SOON);
     }
 
-    /** Waits for the end and for the last of its output. */
+    /** Waits until the process has exited and all its output has been read. */
     public int awaitExit(Duration atMost) throws InterruptedException {
         assertThat(process.waitFor(atMost.toMillis(), TimeUnit.MILLISECONDS))
-                .as("ended within %s: %s", atMost, this)
+                .as("exited within %s: %s", atMost, this)
                 .isTrue();
         for (Thread reader : readers) {
             reader.join(SOON.toMillis());
@@ -162,7 +162,7 @@ public final class NodeProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** SIGTERM. */
+    /** Sends SIGTERM and returns the exit code. */
     public int terminate() throws InterruptedException {
         return terminate(SOON);
     }
@@ -172,29 +172,29 @@ public final class NodeProcess implements AutoCloseable {
         return awaitExit(atMost);
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }
 
-    /** SIGSTOP: the process is there but does nothing. */
+    /** Suspends the process with SIGSTOP. */
     public void freeze() throws IOException, InterruptedException {
         signal("-STOP");
     }
 
-    /** SIGCONT. */
+    /** Resumes the process with SIGCONT. */
     public void thaw() throws IOException, InterruptedException {
         signal("-CONT");
     }
 
-    /** SIGINT, as Ctrl-C. */
+    /** Sends SIGINT, like Ctrl-C, and returns the exit code. */
     int interrupt() throws IOException, InterruptedException {
         assumeFalse(ignoresInterrupts(), "a job in the background ignores SIGINT, and so do the processes it starts");
         signal("-INT");
         return awaitExit();
     }
 
-    /** By the mask of ignored signals, where the system tells. */
+    /** Checks the mask of ignored signals, if the OS exposes it. */
     private static boolean ignoresInterrupts() throws IOException {
         Path status = Path.of("/proc/self/status");
         return Files.isReadable(status)
@@ -235,7 +235,7 @@ public final class NodeProcess implements AutoCloseable {
         return client.delete(http(), path);
     }
 
-    /** One key of GET /stats; empty while nothing answers. */
+    /** Returns one field of GET /stats, or an empty string if the node does not respond. */
     public String stat(String key) throws InterruptedException {
         try {
             return get("/stats").json().path(key).asText("");
@@ -244,7 +244,7 @@ public final class NodeProcess implements AutoCloseable {
         }
     }
 
-    /** Everything it said, for a failed test. */
+    /** Returns the command line and all output, for failure reports. */
     @Override
     public String toString() {
         var text = new StringBuilder("queue ").append(commandLine);
@@ -254,7 +254,7 @@ public final class NodeProcess implements AutoCloseable {
         return text.toString();
     }
 
-    /** Kills it if it still runs. */
+    /** Kills the process if it is still running. */
     @Override
     public void close() {
         process.destroyForcibly();

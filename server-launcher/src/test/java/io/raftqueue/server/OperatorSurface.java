@@ -39,16 +39,16 @@ import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 
 /**
- * What programs, scripts and dashboards can use of the jar beside its Java API, a line each: MBeans, metrics, routes with
- * their parameters, answers with their fields, flags, environment variables, exit codes.
+ * Lists everything besides the Java API that programs, scripts and dashboards can rely on, one item per line: MBeans,
+ * metrics, routes and their parameters, responses and their fields, flags, environment variables and exit codes.
  *
  * <p>{@link #main} records a release: {@code java -Dqueue.jar=ITS-QUEUE.JAR -cp TEST-CLASS-PATH
  * io.raftqueue.server.OperatorSurface > library/src/test/resources/released/COMMIT-server.txt}
  */
 final class OperatorSurface {
     /**
-     * In this order on a new node; what a line in braces names comes from an earlier answer. Add new ones at the end:
-     * the recorded lists have their numbers.
+     * Sent in this order to a new node. A placeholder in braces is filled from an earlier response. Append new requests
+     * at the end, because the recorded lists refer to them by number.
      */
     private static final List<String> REQUESTS = List.of(
             "GET /",
@@ -103,7 +103,7 @@ final class OperatorSurface {
             "POST /join {\"id\":\"node04\"}",
             "POST /snapshot");
 
-    /** Values that each is wrong for its flag, so that a node that reads the variable ends. */
+    /** An invalid value for each flag, so that a node that reads the corresponding variable exits. */
     private static final Map<String, String> WRONG = Map.of(
             "-leader", "maybe",
             "-raddr", "here",
@@ -137,7 +137,7 @@ final class OperatorSurface {
         System.exit(0);
     }
 
-    /** What {@code queue.jar} offers; nodes run in the directory. */
+    /** Returns the surface of {@code queue.jar}, running its nodes in the given directory. */
     static SortedSet<String> of(Path directory) throws Exception {
         var surface = new OperatorSurface(directory);
         surface.commandLines();
@@ -327,7 +327,7 @@ final class OperatorSurface {
         });
     }
 
-    @SuppressWarnings("BanJNDI") // the address is ours
+    @SuppressWarnings("BanJNDI") // the test controls the address
     private void beans(int port) throws IOException, JMException {
         var url = new JMXServiceURL("service:jmx:rmi:///jndi/rmi://localhost:" + port + "/jmxrmi");
         try (var connector = JMXConnectorFactory.connect(url)) {
@@ -357,7 +357,7 @@ final class OperatorSurface {
         type((OpenType<?>) feature.getDescriptor().getFieldValue("openType"), of);
     }
 
-    /** Rows may get more columns. */
+    /** Records each column separately, because rows may gain columns. */
     private void type(OpenType<?> type, String of) {
         if (type instanceof ArrayType<?> array && !array.isPrimitiveArray()) {
             type(array.getElementOpenType(), of + "an array of ");

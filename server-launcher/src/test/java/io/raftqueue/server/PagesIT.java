@@ -23,13 +23,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every command of the README and of the server's manual, pasted into a terminal line by line, but for the ports. What a page
- * shows behind a command is what it prints. The build itself and the demo behind it are left out: DemoIT runs that.
+ * Runs every command in the README and the server manual line by line, changing only the ports, and checks that it
+ * prints the output shown on the page. The build and the demo are skipped; DemoIT covers the demo.
  */
 class PagesIT {
     private static final Duration LONGEST = Duration.ofSeconds(60);
 
-    /** What is different each time: times, terms, ids of clusters, hashes, and how many entries an election takes. */
+    /**
+     * Output that varies between runs: times, terms, cluster ids, hashes, and the number of entries an election takes.
+     */
     private static final Pattern CHANGES = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z|(?<=cluster )[0-9a-f]+"
             + "|(?<=term )\\d+|[\\d.]+m?s\\b"
             + "|(?<=\"(?:cluster|last_contact|term|last_log_term|state_hash|receipt|applied_index|commit_index|last_log_index"
@@ -58,13 +60,13 @@ class PagesIT {
     private String shownReceipt = "none yet";
     private String receipt = "";
 
-    /** A process that a command started, and what it prints. */
+    /** A process started by a command, and its output. */
     private record Terminal(String command, Process process, Path output) {
         String printed() throws IOException {
             return Files.readString(output);
         }
 
-        /** A node says first where it listens, and goes on. */
+        /** Whether this is a running node, which first prints its listen addresses. */
         boolean isNode() throws IOException {
             return process.isAlive() && printed().contains(", http http");
         }
@@ -100,7 +102,7 @@ class PagesIT {
         Files.writeString(folder.resolve(".curlrc"), "silent\nshow-error\nfail\n");
         Files.writeString(folder.resolve("exports"), "");
         Path java = Files.createDirectories(folder.resolve("java/bin")).resolve("java");
-        // As in NodeProcess: half of a short life would go into compiling otherwise.
+        // As in NodeProcess: otherwise JIT compilation takes half of a short run.
         Files.writeString(
                 java,
                 "#!/bin/sh\nexec '%s/bin/java' -XX:TieredStopAtLevel=1 \"$@\"\n"
@@ -146,7 +148,7 @@ class PagesIT {
         }
     }
 
-    /** What a running node prints. */
+    /** Waits until a running node has printed the lines of the block. */
     private void awaitLines(Page.Block block) {
         for (String line : shape(block.text()).split("\n")) {
             await("a node that prints: " + line).atMost(LONGEST).until(() -> {
@@ -168,7 +170,7 @@ class PagesIT {
         }
     }
 
-    /** Returns what it prints, until it ends or is a node that runs. */
+    /** Runs a command until it exits or turns out to be a running node, and returns its output. */
     private String paste(String line) throws Exception {
         if (line.startsWith("mvn ")) {
             return "";
@@ -193,12 +195,12 @@ class PagesIT {
         return terminal.printed();
     }
 
-    /** A node that does not say where it has its data and addresses would share those of the others here. */
+    /** Returns a separate directory and addresses for each node, which would otherwise all share the defaults. */
     private Map<String, String> surroundings(String command) {
         String number = Integer.toString(terminals.size());
         Map<String, String> all = new HashMap<>(Map.of(
                 "HOME", folder.toString(),
-                "XDG_CACHE_HOME", "/dev/null", // nothing is prepared in the background, which would outlive this
+                "XDG_CACHE_HOME", "/dev/null", // disables background archiving, which would outlive the test
                 "JAVA_HOME", folder.resolve("java").toString(),
                 "PATH", folder.resolve("java/bin") + ":" + System.getenv("PATH"),
                 "RAFTQUEUE_DIR", folder.resolve("data" + number).toString()));

@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The leader is cut off: how long the others need to go on, and after the healing, how long it needs to follow and to hold
- * everything. One round here, of a short partition; {@code -Dqueue.drill.rounds=10} for the long form, in which some
- * partitions last longer, and {@code -Dqueue.strict=true} for the bounds of an idle machine. Needs root.
+ * Partitions the leader, and measures the failover time and how long the old leader needs to catch up after the
+ * partition heals. Runs one short partition by default; use {@code -Dqueue.drill.rounds=10} for a long run with longer
+ * partitions, and {@code -Dqueue.strict=true} for the bounds of an idle machine. Requires root.
  */
 @Tag("machine")
 class PartitionIT {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 1);
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
-    /** Seconds that the partitions last after the others went on, in turn. */
+    /** How many seconds each round's partition lasts after the failover. */
     private static final int[] LASTING = {3, 15, 7, 1, 20, 2, 10, 5, 1, 60};
 
     @RegisterExtension
@@ -57,7 +57,7 @@ class PartitionIT {
             }
 
             assertThat(cluster.drain(cluster.leader())).isEqualTo(sent);
-            assertThat(goingOn.max()).as("going on").isLessThanOrEqualTo(STRICT ? 3_000 : 60_000);
+            assertThat(goingOn.max()).as("failover").isLessThanOrEqualTo(STRICT ? 3_000 : 60_000);
             assertThat(healing.max()).as("healed").isLessThanOrEqualTo(STRICT ? 5_000 : 60_000);
         }
     }
@@ -66,11 +66,11 @@ class PartitionIT {
         assertThat(cluster.send(node, content).status()).as(content).isEqualTo(201);
     }
 
-    /** It follows the leader of the others, and has applied what was committed there. */
+    /** Waits until the healed node follows the new leader and has applied what was committed in the meantime. */
     private static void awaitEverythingAt(SeedCluster cluster, int healed) throws Exception {
         int other = (healed + 1) % 3;
         long committed = Long.parseLong(cluster.node(other).stat("commit_index"));
-        await("the healed node follows and holds everything")
+        await("the healed node follows and has caught up")
                 .atMost(NodeProcess.SOON)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> cluster.node(healed).stat("state").equals("Follower")

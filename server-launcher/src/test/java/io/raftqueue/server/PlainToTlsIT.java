@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A running cluster changes to TLS and tokens by two rolling restarts, and back by two, while clients send. */
+/**
+ * Migrates a running cluster to TLS and tokens with two rolling restarts, and back with two more, while clients send.
+ */
 @Tag("campaign")
 class PlainToTlsIT {
     private static final int NODES = 3;
@@ -37,7 +39,7 @@ class PlainToTlsIT {
     private final NodeProcess[] nodes = new NodeProcess[NODES];
     private String members = "";
 
-    /** What clients use now. A node that changes speaks it before and afterwards. */
+    /** The current client. Nodes support its protocol both before and after each restart. */
     private final AtomicReference<NodeClient> client = new AtomicReference<>(new NodeClient(Duration.ofSeconds(10)));
 
     private final AtomicInteger numbers = new AtomicInteger();
@@ -101,14 +103,14 @@ class PlainToTlsIT {
                 .formatted(id(node), id(node), members, http.get(node), protection));
     }
 
-    /** As the page says: the next one is stopped when this one is ready. */
+    /** Performs a rolling restart as documented: each node is ready before the next is stopped. */
     private void restartAll(String protection) throws Exception {
         for (int node = 0; node < NODES; node++) {
             assertThat(nodes[node].terminate()).isZero();
             start(node, protection);
             awaitReady();
             int before = stored.size();
-            await("sends go on").atMost(NodeProcess.SOON).until(() -> stored.size() >= before + AT_LEAST_A_NODE);
+            await("sends continue").atMost(NodeProcess.SOON).until(() -> stored.size() >= before + AT_LEAST_A_NODE);
         }
     }
 
@@ -127,7 +129,7 @@ class PlainToTlsIT {
         });
     }
 
-    /** A client that knows all nodes tries the next one with the same key. */
+    /** Like a client that knows all nodes, retries on the next node with the same idempotency key. */
     private void send(int sender) {
         try {
             while (!done) {

@@ -19,10 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The power of whole nodes is cut under load: their file systems are shut down without a flush, the processes killed, the
- * file systems mounted again, and the nodes started with the same line. Every one starts, and nothing acknowledged is
- * lost, doubled or out of order. Two cuts here, one of a single node and one of all three; {@code
- * -Dqueue.powercuts=30} for the long form. Needs root, loop devices and python3.
+ * Simulates power failures under load: the nodes' file systems are shut down without a flush, the processes are killed,
+ * the file systems are remounted, and the nodes restart with the same command line. Every node must start, and no
+ * acknowledged message may be lost, duplicated or reordered. Runs two cuts by default, one of a single node and one of
+ * all three; use {@code -Dqueue.powercuts=30} for a long run. Requires root, loop devices and python3.
  */
 @Tag("machine")
 class PowerCutIT {
@@ -30,7 +30,7 @@ class PowerCutIT {
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final int MEGABYTES = 400;
 
-    /** Acknowledged sends a second, right before each cut. */
+    /** Minimum rate of acknowledged sends per second right before each cut. */
     private static final int RATE = Boolean.getBoolean("queue.strict") ? 100 : 20;
 
     @RegisterExtension
@@ -57,7 +57,7 @@ class PowerCutIT {
                 long before = clients.acknowledged();
                 cut(cluster, victims);
                 startAgain(cluster, victims);
-                await("sends go on after cut %d of %s (seed %d)".formatted(cut + 1, victims, SEED))
+                await("sends resume after cut %d of %s (seed %d)".formatted(cut + 1, victims, SEED))
                         .atMost(NodeProcess.SOON)
                         .until(() -> clients.acknowledged() > before + RATE);
                 System.out.printf(
@@ -77,7 +77,7 @@ class PowerCutIT {
         System.out.println("after draining: " + clients + "; " + clients.account());
     }
 
-    /** One follower, all three, the leader, and again. */
+    /** Cycles through one follower, all three nodes, and the leader. */
     private List<Integer> victims(int cut, SeedCluster cluster) {
         int leader = cluster.leader();
         return switch (cut % 3) {
@@ -87,7 +87,7 @@ class PowerCutIT {
         };
     }
 
-    /** On every node; then 5 to 8 seconds pass, in which segments go. */
+    /** Takes a snapshot on every node, then waits 5 to 8 seconds, during which segments are deleted. */
     private long snapshots(SeedCluster cluster) throws IOException, InterruptedException {
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
@@ -109,7 +109,7 @@ class PowerCutIT {
                 .until(clients::acknowledgedPerSecond, rate -> rate >= RATE);
     }
 
-    /** The power goes at once; the processes may see it for a moment. */
+    /** Cuts the disks at the same instant. The processes may run a moment longer and see the errors. */
     private void cut(SeedCluster cluster, List<Integer> victims) throws IOException, InterruptedException {
         LoopDisk.cut(victims.stream().map(disks::get).toList());
         pass(random.nextBoolean() ? 0 : random.nextInt(300));

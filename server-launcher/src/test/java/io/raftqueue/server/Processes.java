@@ -17,8 +17,8 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * The processes of one test: a working directory and free ports for them; what they said is printed if the test fails;
- * nothing of them is left afterwards.
+ * Manages the processes of one test. Provides a working directory and free ports, prints the processes' output if the
+ * test fails, and cleans up afterwards.
  */
 final class Processes implements BeforeEachCallback, AfterEachCallback {
     private final List<NodeProcess> started = new ArrayList<>();
@@ -54,12 +54,12 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
         return process;
     }
 
-    /** A loopback port that nothing uses, another one at each call. */
+    /** Returns an unused loopback port, a different one on each call. */
     int freePort() {
         return FreePorts.one();
     }
 
-    /** What curl prints, run in this directory: the status, then the body. */
+    /** Runs curl in the directory and returns the status followed by the body. */
     static String curl(Path directory, Stream<String> arguments) throws IOException, InterruptedException {
         Process curl = new ProcessBuilder(Stream.concat(Stream.of("curl", "-sS", "-w", "\n%{http_code}"), arguments)
                         .toList())
@@ -72,7 +72,7 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
         return printed.substring(end + 1) + " " + printed.substring(0, end);
     }
 
-    /** Closed when the processes have ended, before their working directory goes. */
+    /** Registers a resource to close after the processes have exited and before their working directory is deleted. */
     <T extends Closeable> T own(T belonging) {
         belongings.add(belonging);
         return belonging;
@@ -81,7 +81,7 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
     @Override
     public void afterEach(ExtensionContext context) throws IOException {
         if (context.getExecutionException().isPresent()) {
-            System.err.println("What the processes of " + context.getDisplayName() + " said:");
+            System.err.println("Output of the processes of " + context.getDisplayName() + ":");
             started.forEach(System.err::println);
         }
         end();
@@ -96,7 +96,7 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
         delete(directory);
     }
 
-    /** Also of a test that is interrupted nothing is left. */
+    /** Also cleans up after an interrupted test. */
     private void endOnExit() {
         try {
             end();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
-/** Files and flags of a secure cluster as people mistake them. */
+/** Common mistakes in the files and flags of a secure cluster. */
 @Timeout(120)
 class ProtectionTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
@@ -34,7 +34,7 @@ class ProtectionTest {
         return Settings.of(flags, Map.of());
     }
 
-    /** As PowerShell, Notepad and files of variables have it. */
+    /** The encodings that PowerShell, Notepad and environment files produce. */
     @ParameterizedTest
     @CsvSource({"UTF-8,''", "UTF-8,\ufeff", "UTF-16LE,\ufeff", "UTF-8,quotes"})
     void aTokenIsReadInAnyEncoding(String charset, String before) throws IOException {
@@ -45,7 +45,7 @@ class ProtectionTest {
         assertThat(flags.read(Map.of(), null).token()).isEqualTo("rq_abc");
     }
 
-    /** A node starts with such a file, so it must be able to join with it, too. */
+    /** A node can start with such a file, so it must also be able to join with it. */
     @Test
     void aCaIsReadInAnyEncoding() throws Exception {
         String text = "friendlyName: B\u00fcro\n" + SHOP.member("node01").pem();
@@ -64,7 +64,7 @@ class ProtectionTest {
                 .hasMessageContaining("node04=HOST");
     }
 
-    /** With localhost, JConsole on another machine would look for the node on its own. */
+    /** If the node advertised localhost, a remote JConsole would connect to its own machine. */
     @Test
     void jmxIsForOtherMachinesAlsoIfHttpIsNot() {
         assertThat(settings("-id=a", "-raddr=192.0.2.1:3001", "-insecure").hostForOthers())

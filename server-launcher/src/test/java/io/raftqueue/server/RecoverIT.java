@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Two of three directories are destroyed under load, and the third goes on. */
+/** Destroys two of three data directories under load and recovers the cluster from the third. */
 @Tag("campaign")
 class RecoverIT {
     private static final int SURVIVOR = 2;
@@ -29,12 +29,12 @@ class RecoverIT {
     final Processes processes = new Processes();
 
     private final SeedCluster cluster = new SeedCluster(processes);
-    /** All ids that were ever given out. */
+    /** All message ids ever assigned. */
     private final Set<Long> given = new ConcurrentSkipListSet<>();
 
     private volatile boolean sending = true;
 
-    /** The same for each node, whatever happens. */
+    /** Starts a node, always with the same command line. */
     private NodeProcess start(int node) {
         String members = IntStream.range(0, 3)
                 .mapToObj(i -> SeedCluster.id(i) + "=" + cluster.raftAddress(i))
@@ -60,7 +60,7 @@ class RecoverIT {
                     given.add(answer.json().path("id").asLong());
                 }
             } catch (IOException e) {
-                return; // its node is gone
+                return; // the node is down
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return;

@@ -16,13 +16,13 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Scripts, dashboards and clients that were made for a release go on with this one. */
+/** Checks that scripts, dashboards and clients written for an earlier release still work with this build. */
 class ReleasedServerIT {
     private static final Path RECORDED = Path.of("../library/src/test/resources/released");
 
     private static final Pattern STATUS = Pattern.compile("(request .* is answered )(\\d{3})");
 
-    /** Results that were wrong, by the beginning of their lines, with the reason. */
+    /** Recorded results that were bugs, by line prefix, with the reason. */
     private static final Map<String, String> CORRECTED = Map.of(
             "request 12 PUT /queues/orders {\"maxMessages\":1000,\"maxBytes\":0} is answered 204",
             "it creates the queue, which is 201 from release 97e8cd0 on");
@@ -46,9 +46,8 @@ class ReleasedServerIT {
             }
         }
         assertThat(gone)
-                .as("releases have these, and people's scripts, dashboards and clients use them: give them back. If one"
-                        + " was a wrong result that nobody can rely on, add it to CORRECTED with its reason, and to the"
-                        + " changes")
+                .as("released scripts, dashboards and clients rely on these: restore them. If one was a bug "
+                        + "that nobody can rely on, add it to CORRECTED with the reason, and to the changelog")
                 .isEmpty();
     }
 
@@ -81,7 +80,7 @@ class ReleasedServerIT {
                 .collect(Collectors.toMap(line -> line.group(1), line -> Integer.valueOf(line.group(2))));
     }
 
-    /** Requests that the release did not know or refused, and that are served now. */
+    /** Returns the requests that the release did not know or rejected, and that succeed now. */
     private static Set<String> learntSince(Map<String, Integer> before, Map<String, Integer> now) {
         return before.keySet().stream()
                 .filter(request -> before.get(request) == 404

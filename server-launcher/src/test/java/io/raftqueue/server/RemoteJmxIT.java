@@ -26,8 +26,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code -jmx=PORT}: by TLS and tokens, our beans as roles allow, Java's figures, and nothing else. */
-@SuppressWarnings("BanJNDI") // the addresses are ours
+/**
+ * {@code -jmx=PORT} requires TLS and a token, and exposes only our MBeans, as far as the roles allow, and the JVM's
+ * stats.
+ */
+@SuppressWarnings("BanJNDI") // the test controls the addresses
 class RemoteJmxIT {
     @RegisterExtension
     final Processes processes = new Processes();
@@ -105,7 +108,7 @@ class RemoteJmxIT {
                             .collect(Collectors.toSet()))
                     .containsExactlyInAnyOrder("io.raftqueue", "java.lang");
 
-            // The known ways from JMX to code, files and a dead node.
+            // The known ways to execute code, write files or kill a node through JMX.
             assertThatThrownBy(() -> jvm.createMBean("javax.management.loading.MLet", new ObjectName("x:type=MLet")))
                     .isInstanceOf(SecurityException.class);
             assertThatThrownBy(() -> jvm.invoke(
@@ -143,7 +146,7 @@ class RemoteJmxIT {
         }
     }
 
-    /** Otherwise, every account of this machine could collect tokens. */
+    /** Otherwise any local user could rebind the entry and collect tokens. */
     private void registryTakesNoOtherEntry() throws Exception {
         Registry registry = LocateRegistry.getRegistry("localhost", port, new SslRMIClientSocketFactory());
         assertThat(registry.list()).containsExactly("jmxrmi");

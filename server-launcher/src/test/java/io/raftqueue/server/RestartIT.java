@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The same command line always works again, and so does one without -leader and -paddr. */
+/** A node always restarts with the same command line, and also with one that omits -leader and -paddr. */
 @Tag("campaign")
 class RestartIT {
     @RegisterExtension

@@ -38,12 +38,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The leader freezes (SIGSTOP) with calls under way on every member, some of which run into their deadline; the library
- * retries them at the next leader; the old one thaws (SIGCONT) and knows of its own copies. Each call was applied exactly
- * once: what was acknowledged, or ended in doubt, is there once, what was refused is not there, and no take loses or
- * doubles a message. Two members are the jar, the third is in this JVM, so that its calls are the library's own.
+ * The leader is frozen (SIGSTOP) with calls in flight on every member, some of which time out. The library retries them
+ * at the next leader, and the old leader resumes (SIGCONT) with its own copies. Each call must be applied exactly once:
+ * a send that was acknowledged or had an unknown outcome appears once, a rejected send never, and no take loses or
+ * duplicates a message. Two members run the jar; the third is embedded, so that it exercises the library's API
+ * directly.
  *
- * <p>Two rounds here; {@code -Dqueue.drill.rounds=200} for the long form.
+ * <p>Runs two rounds by default; use {@code -Dqueue.drill.rounds=200} for a long run.
  */
 @Tag("campaign")
 class RetriedElsewhereIT {
@@ -57,7 +58,7 @@ class RetriedElsewhereIT {
     final Processes processes = new Processes();
 
     private final FifoChecker history = new FifoChecker();
-    /** With what was said of each. Guarded by history. */
+    /** Sends with an unknown outcome, and the error of each. Guarded by history. */
     private final Map<Long, String> inDoubt = new TreeMap<>();
     /** Guarded by history. */
     private final Set<Long> refused = new HashSet<>();
@@ -97,7 +98,8 @@ class RetriedElsewhereIT {
             long frozen = System.nanoTime();
             sendsCaught += sendsUnderWay.get() > 0 ? 1 : 0;
             takesCaught += takesUnderWay.get() > 0 ? 1 : 0;
-            long before = acknowledged.get() + 3L * SENDS_AT_ONCE; // what was decided, and not yet told
+            long before =
+                    acknowledged.get() + 3L * SENDS_AT_ONCE; // allows for sends that are committed but not yet reported
             await("acknowledged by the next leader, round " + round + ", seed " + SEED)
                     .atMost(NodeProcess.SOON)
                     .pollInterval(Duration.ofMillis(5))
@@ -110,8 +112,9 @@ class RetriedElsewhereIT {
             if ((round + 1) % 20 == 0 || round + 1 == ROUNDS) {
                 drainAndCheck();
                 System.out.printf(
-                        "SIGSTOP of the leader, %d rounds: sends under way in %d, takes in %d; %d acknowledged, "
-                                + "%d in doubt, %d refused; to an ack of the next leader %s%n",
+                        "SIGSTOP of the leader, %d rounds: sends in flight in %d, takes in %d; %d "
+                                + "acknowledged, %d outcome unknown, %d rejected; time to an ack from the next "
+                                + "leader %s%n",
                         round + 1,
                         sendsCaught,
                         takesCaught,
@@ -122,9 +125,9 @@ class RetriedElsewhereIT {
             }
         }
 
-        assertThat(sendsCaught).as("rounds with a send under way").isGreaterThanOrEqualTo(ROUNDS * 9 / 10);
-        assertThat(takesCaught).as("rounds with a take under way").isGreaterThanOrEqualTo(ROUNDS / 2);
-        assertThat(inDoubt).as("deadlines that passed").isNotEmpty();
+        assertThat(sendsCaught).as("rounds with a send in flight").isGreaterThanOrEqualTo(ROUNDS * 9 / 10);
+        assertThat(takesCaught).as("rounds with a take in flight").isGreaterThanOrEqualTo(ROUNDS / 2);
+        assertThat(inDoubt).as("sends that timed out").isNotEmpty();
     }
 
     private void drainAndCheck() throws Exception {
@@ -136,9 +139,9 @@ class RetriedElsewhereIT {
         var missing = new TreeMap<>(inDoubt);
         missing.keySet().removeAll(out);
         assertThat(missing)
-                .as("in doubt, resent by the library, and never out, seed %d", SEED)
+                .as("outcome unknown, retried by the library, and never delivered, seed %d", SEED)
                 .isEmpty();
-        assertThat(out).as("refused as not applied, seed %d", SEED).doesNotContainAnyElementsOf(refused);
+        assertThat(out).as("rejected as not applied, seed %d", SEED).doesNotContainAnyElementsOf(refused);
     }
 
     private void start() {
@@ -185,7 +188,10 @@ class RetriedElsewhereIT {
         return node().queue("default", Long.class).withTimeout(LONG);
     }
 
-    /** This JVM cannot freeze its own member: where that leads, it is restarted, and so hands leadership over. */
+    /**
+     * Returns the leader, which must be a separate process because this JVM cannot freeze its own member. If the
+     * embedded member leads, it is restarted to transfer leadership.
+     */
     private NodeProcess aJarThatLeads() throws InterruptedException {
         while (true) {
             node().awaitReady(NodeProcess.SOON);
@@ -203,7 +209,7 @@ class RetriedElsewhereIT {
         }
     }
 
-    /** Senders and takers on every member, for one round. */
+    /** Producers and consumers on every member, for one round. */
     private final class Clients {
         private final CountDownLatch stop = new CountDownLatch(1);
         private final List<Future<?>> running = new ArrayList<>();
@@ -241,7 +247,7 @@ class RetriedElsewhereIT {
             for (Future<?> client : running) {
                 client.get(60, TimeUnit.SECONDS);
             }
-            await("every send has ended").atMost(LONG.plusSeconds(10)).until(() -> sendsUnderWay.get() == 0);
+            await("every send has completed").atMost(LONG.plusSeconds(10)).until(() -> sendsUnderWay.get() == 0);
             for (int member = 0; member < 3; member++) {
                 sendBehindWhatIsResent(member);
             }
@@ -259,7 +265,7 @@ class RetriedElsewhereIT {
             } else if (failure instanceof NoLeaderException || failure instanceof OverloadedException) {
                 refused(value);
             } else if (failure instanceof OutcomeUnknownException) {
-                inDoubt(value, called, SeedCluster.id(2) + " said " + failure);
+                inDoubt(value, called, SeedCluster.id(2) + " returned " + failure);
             } else {
                 unforeseen.add(failure);
             }
@@ -278,13 +284,16 @@ class RetriedElsewhereIT {
         switch (answer.status()) {
             case 201 -> sent(value, called);
             case 429, 503 -> refused(value);
-            case 504 -> inDoubt(value, called, SeedCluster.id(jar == jars[0] ? 0 : 1) + " said " + answer);
+            case 504 -> inDoubt(value, called, SeedCluster.id(jar == jars[0] ? 0 : 1) + " returned " + answer);
             default -> throw new AssertionError(answer);
         }
         return answer;
     }
 
-    /** A member's batches are applied in their order: when this one is acknowledged, nothing before it is under way. */
+    /**
+     * Sends a barrier. A member's batches are applied in order, so once it is acknowledged, no earlier send is in
+     * flight.
+     */
     private void sendBehindWhatIsResent(int member) throws Exception {
         if (member < 2) {
             assertThat(sendOver(jars[member], LONG).status()).isEqualTo(201);
@@ -338,7 +347,10 @@ class RetriedElsewhereIT {
         }
     }
 
-    /** The first takes nearly all. At each of them, for what it took for callers in doubt is for its next callers. */
+    /**
+     * Drains through one member. The first takes nearly everything, but each must be drained, because messages it took
+     * for timed-out callers go to its next callers.
+     */
     private void drain(int member) throws Exception {
         boolean more = true;
         while (more) {

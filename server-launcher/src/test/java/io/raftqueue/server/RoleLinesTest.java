@@ -66,7 +66,7 @@ class RoleLinesTest {
         return status(Role.LEARNER, "3f2a", "node02", members(2, 3, 0), removed);
     }
 
-    /** Of a node whose status is {@link #now}. */
+    /** Returns started role lines for a node whose status is {@link #currentStatus}. */
     private RoleLines lines() {
         RaftNode node = (RaftNode) Proxy.newProxyInstance(
                 RaftNode.class.getClassLoader(),
@@ -128,7 +128,7 @@ class RoleLinesTest {
         assertThat(told()).hasSize(1);
     }
 
-    /** A newcomer reads configurations of the time before it came. */
+    /** A joining node replays configurations from before it joined. */
     @Test
     void aNodeThatIsNotYetAMemberIsNotTakenForARemovedOne() {
         assertThat(RoleLines.describe(withoutSelf(false))).isNull();
@@ -141,7 +141,7 @@ class RoleLinesTest {
                 assertThat(told()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
     }
 
-    /** It was removed, is brought in again, and reads of both, one after the other. */
+    /** The node was removed and added again, and replays both changes in turn. */
     @Test
     void aRemovalThatDoesNotLastIsNotTold() {
         now = withoutSelf(true);
@@ -153,7 +153,7 @@ class RoleLinesTest {
         assertThat(told()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
     }
 
-    /** Whoever reads "stop it" would stop a node that is about to come back. */
+    /** An operator who reads "stop it" would stop a node that is about to rejoin. */
     @Test
     void aRemovedNodeThatAsksToJoinIsNotToldToStop() {
         joining = true;
@@ -165,7 +165,7 @@ class RoleLinesTest {
         await().untilAsserted(() -> assertThat(told()).containsExactly(REMOVED));
     }
 
-    /** The first look has been taken. */
+    /** Waits until the first check has run. */
     private void awaitSettledOnce() {
         await().until(() -> scheduler.getCompletedTaskCount() == 1);
     }

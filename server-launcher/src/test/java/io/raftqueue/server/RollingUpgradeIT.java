@@ -9,7 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Nodes of a released jar are replaced by this one, one after the other, while clients of every node send, take and wait.
+ * Upgrades the nodes of a released jar to this build one at a time, while clients of every node send, take and
+ * long-poll.
  */
 @Tag("campaign")
 class RollingUpgradeIT {
@@ -25,7 +26,7 @@ class RollingUpgradeIT {
             cluster.start(node, jar);
         }
         cluster.awaitComplete();
-        cluster.send(0, "0"); // makes the queue
+        cluster.send(0, "0"); // creates the queue
         assertThat(cluster.receive(0)).isEqualTo("0");
         WaitingClients clients = processes.own(WaitingClients.start(cluster, 1));
 

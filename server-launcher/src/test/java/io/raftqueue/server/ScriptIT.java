@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code server-launcher/queue}, called as people call it. */
+/** Tests the {@code server-launcher/queue} script as users invoke it. */
 class ScriptIT {
     private static final Path SCRIPT = Path.of("queue").toAbsolutePath();
 
@@ -75,7 +75,10 @@ class ScriptIT {
                 .contains("-jmx needs -tls");
     }
 
-    /** Java would read one of its own files there, and send it. */
+    /**
+     * With stdin closed, the JVM would reuse the descriptor for one of its own files, and the command would send that
+     * file.
+     */
     @Test
     void aClosedStdinIsEmpty() throws Exception {
         Ended ended = run(Path.of("sh"), "-c", SCRIPT + " import --to=q --server=localhost:1 <&-");
@@ -98,7 +101,7 @@ class ScriptIT {
         Files.delete(here);
     }
 
-    /** Where that cannot be, as with a home that nobody can write to, the command runs all the same. */
+    /** If the archives cannot be created, as with a read-only home directory, the command still runs. */
     @Test
     @Tag("campaign")
     void preparesStartsInTheBackground() throws Exception {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A secure cluster as a user makes it: the lines that each command prints are the next ones that are typed. */
+/** Sets up a secure cluster as a user would, by running the next steps that each command prints. */
 class SecureClusterIT {
     private static final String CA = "--cacert certs/ca.pem ";
 
@@ -47,7 +47,7 @@ class SecureClusterIT {
                 processes.directory(), Stream.of(arguments.split(" +")).map(word -> word.replace('\u00a0', ' ')));
     }
 
-    /** After each MiB, a connection gets new keys, which else comes after 128 GiB. */
+    /** Makes connections update their TLS keys after every MiB instead of after 128 GiB. */
     private Launch withShortLivedKeys() throws IOException {
         Path limits = processes.directory().resolve("limits");
         Files.writeString(limits, "jdk.tls.keyLimits=AES/GCM/NoPadding KeyUpdate 2^20\n");
@@ -78,7 +78,7 @@ class SecureClusterIT {
         String shop = token("shop send");
         String worker = token("worker receive");
 
-        // Nodes look each second whether there are new tokens; that of the worker is the newest.
+        // Nodes reload the tokens every second, and the worker's token is the newest.
         await().atMost(NodeProcess.SOON)
                 .until(() -> curl(CA + bearer(worker) + "-X POST " + messages.replace("/messages", "/receive"))
                         .startsWith("404 "));
@@ -86,7 +86,7 @@ class SecureClusterIT {
         Files.write(processes.directory().resolve("large"), new byte[900_000]);
         String threeTimes = String.join(" ", messages, messages, messages);
         assertThat(curl(CA + bearer(shop) + "--data-binary @large " + threeTimes))
-                .as("while the keys of the connection change")
+                .as("across TLS key updates")
                 .startsWith("201 ")
                 .contains("{\"id\":\"2\"}", "{\"id\":\"4\"}");
         assertThat(curl(CA + "-d hello " + messages)).startsWith("401 ").contains("there is no token");
@@ -148,7 +148,7 @@ class SecureClusterIT {
         assertThat(ended("restore shop.backup restored").out().get(0)).startsWith("restored has 0 messages");
         assertThat(ended("members lead node02" + login).out()).containsExactly("node02 leads");
 
-        // As when somebody else may have its key.
+        // Revoke the node, as when its key may be compromised.
         Files.writeString(processes.directory().resolve("access.txt"), "node04 refused\n", StandardOpenOption.APPEND);
         await().atMost(NodeProcess.SOON)
                 .until(() -> nodes.stream()

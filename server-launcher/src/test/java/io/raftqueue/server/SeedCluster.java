@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** The three nodes of the seed's README: the same three command lines, but for the ports. Nodes count from 0. */
+/**
+ * A three-node cluster started with the command lines from the original Go program's README, except for the ports.
+ * Nodes are numbered from 0.
+ */
 final class SeedCluster {
     private final Processes processes;
     private final int[] raft;
@@ -25,14 +28,14 @@ final class SeedCluster {
     private Optional<NetworkLab> lab = Optional.empty();
     private final Map<Integer, Map<String, String>> environments = new HashMap<>();
 
-    /** On loopback. */
+    /** Creates a cluster on the loopback interface. */
     SeedCluster(Processes processes) {
         this.processes = processes;
         this.raft = IntStream.range(0, 3).map(i -> processes.freePort()).toArray();
         this.http = IntStream.range(0, 3).map(i -> processes.freePort()).toArray();
     }
 
-    /** In a network that can be cut; this JVM reaches every node whatever is cut. */
+    /** Creates a cluster in a network that can be partitioned. This JVM always reaches every node. */
     SeedCluster(Processes processes, NetworkLab lab) {
         this(processes);
         this.lab = Optional.of(lab);
@@ -42,12 +45,12 @@ final class SeedCluster {
         return "node0" + (node + 1);
     }
 
-    /** The seed's line of this node. */
+    /** Returns the node's command line, with -leader or -paddr. */
     String line(int node) {
         return (node == 0 ? "-leader " : "") + lineWithout(node) + (node == 0 ? "" : " -paddr=" + httpAddress(0));
     }
 
-    /** The line without -leader or -paddr. */
+    /** Returns the node's command line without -leader or -paddr. */
     String lineWithout(int node) {
         String addresses =
                 lab.map(l -> l.flags(node)).orElse("-raddr=" + raftAddress(node) + " -haddr=" + httpAddress(node));
@@ -75,7 +78,7 @@ final class SeedCluster {
         return start(node, line, launch);
     }
 
-    /** With another jar. */
+    /** Starts the node with a different jar. */
     NodeProcess start(int node, Path jar) {
         return start(node, line(node), Launch.plain().running(jar));
     }
@@ -85,18 +88,18 @@ final class SeedCluster {
         return nodes[node];
     }
 
-    /** What this node finds in its environment whenever it is started. */
+    /** Sets environment variables for every start of this node. */
     SeedCluster environment(int node, Map<String, String> environment) {
         environments.put(node, environment);
         return this;
     }
 
-    /** Where this node keeps its data. */
+    /** Returns the node's data directory. */
     Path directory(int node) {
         return processes.directory().resolve("tmp").resolve(id(node));
     }
 
-    /** All three at once, as when the README's lines are pasted; returns when all are voters of one cluster. */
+    /** Starts all three nodes at once, and returns when all are voters of one cluster. */
     SeedCluster startAll() {
         boolean restart = nodes[0] != null;
         for (int i = 0; i < 3; i++) {
@@ -130,7 +133,7 @@ final class SeedCluster {
         return node.stat("latest_configuration").split("Suffrage:Voter", -1).length - 1;
     }
 
-    /** Index of the node that leads, as the others see it too. */
+    /** Waits until exactly one running node is leader, and returns its index. */
     int leader() {
         List<Integer> leaders = new ArrayList<>();
         await("one leader")
@@ -156,14 +159,14 @@ final class SeedCluster {
         return nodes[node].post("/send", comment(content));
     }
 
-    /** The content of the next comment; null when the queue is empty. */
+    /** Takes the next comment and returns its content, or null if the queue is empty. */
     String receive(int node) throws IOException, InterruptedException {
         Answer answer = nodes[node].get("/recieve");
         assertThat(answer.status()).as(answer.body()).isEqualTo(200);
         return answer.json().path("Data").path("content").asText(null);
     }
 
-    /** Everything that waits, in order. */
+    /** Takes all waiting comments, in order. */
     List<String> drain(int node) throws IOException, InterruptedException {
         var all = new ArrayList<String>();
         for (String content = receive(node); content != null; content = receive(node)) {

@@ -15,19 +15,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The seed's README, line by line. */
+/** Follows the README of the original Go program line by line. */
 class SeedWalkIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    /** One cluster for all of them, as for a reader. */
+    /** All steps share one cluster, as they do for a reader. */
     @TestFactory
     Stream<DynamicTest> threeLinesPastedAtOnce() {
         var cluster = new SeedCluster(processes).startAll();
         return Stream.of(
-                dynamicTest("make a cluster", () -> sayThatTheyAreACluster(cluster)),
-                dynamicTest("answer the curl lines byte for byte", () -> answerTheCurlLines(cluster)),
-                dynamicTest("hold the order across nodes", () -> holdTheOrder(cluster)));
+                dynamicTest("form a cluster", () -> sayThatTheyAreACluster(cluster)),
+                dynamicTest("respond to the curl commands byte for byte", () -> answerTheCurlLines(cluster)),
+                dynamicTest("preserve order across nodes", () -> holdTheOrder(cluster)));
     }
 
     private static void sayThatTheyAreACluster(SeedCluster cluster) {
@@ -37,7 +37,7 @@ class SeedWalkIT {
                         .formatted(cluster.raftAddress(0), cluster.httpAddress(0)));
         assertThat(first.out().get(1)).matches("node01 is leader of cluster [0-9a-f]{4,} \\(\\d members?\\)");
         String clusterId = first.out().get(1).replaceAll(".*cluster (\\S+).*", "$1");
-        for (int i = 0; i < 3; i++) { // a machine that stands still for a second may change the leader
+        for (int i = 0; i < 3; i++) { // a one-second stall of the machine may change the leader
             cluster.node(i)
                     .awaitLine(SeedCluster.id(i) + " is (leader of|follower in) cluster " + clusterId
                             + " \\((leader node0\\d, )?3 members\\)");

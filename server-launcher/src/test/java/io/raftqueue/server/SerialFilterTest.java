@@ -19,7 +19,7 @@ import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 
 class SerialFilterTest {
-    /** Nothing that JMX would send. */
+    /** A class that no JMX client would send. */
     private static final class Stranger implements Serializable {
         private static final long serialVersionUID = 1L;
     }

@@ -14,7 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Flags and variables as they become a node's settings; that wrong ones end with the right exit code is told by FlagsIT. */
+/**
+ * Tests how flags and environment variables become a node's settings. FlagsIT covers the exit codes for invalid ones.
+ */
 class SettingsTest {
     private static Settings settings(Map<String, String> environment, String... args) {
         var flags = new Flags();
@@ -58,7 +60,7 @@ class SettingsTest {
         assertThat(settings("-id=a", "-dir=~/queue").directory()).isEqualTo(System.getProperty("user.home") + "/queue");
     }
 
-    /** It may have the data of this node, which would begin empty elsewhere. */
+    /** It may hold this node's data, and the node would start empty in any other directory. */
     @Test
     void anExistingDirectoryOfTheOddNameIsUsed(@TempDir Path below) throws Exception {
         String odd = Files.createDirectory(below.resolve("data\r")).toString();

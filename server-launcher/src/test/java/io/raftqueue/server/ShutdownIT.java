@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** SIGTERM and SIGINT end a node in good order, with exit code 0 within ten seconds. */
+/** SIGTERM and SIGINT shut a node down gracefully, with exit code 0, within ten seconds. */
 class ShutdownIT {
     @RegisterExtension
     final Processes processes = new Processes();

@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The disk of one member is slow, 300 ms for each fsync, under full load by clients of the two others: a follower's slows
- * nobody. Healthy and slow take turns, so that both are measured in one run. One turn of 3 s here; {@code
- * -Dqueue.drill.rounds=10} for the long form, {@code -Dqueue.strict=true} for the bounds of an idle machine. Needs a C
- * compiler.
+ * Slows one member's disk to 300 ms per fsync while clients fully load the other two. A slow follower must not slow the
+ * clients down. Healthy and slow periods alternate, so that one run measures both. Runs one 3 s period of each by
+ * default; use {@code -Dqueue.drill.rounds=10} for a long run, and {@code -Dqueue.strict=true} for the bounds of an
+ * idle machine. Requires a C compiler.
  */
 @Tag("machine")
 class SlowDiskIT {
@@ -65,7 +65,7 @@ class SlowDiskIT {
         assertThat(measured.slowGap).as("%s", measured).isLessThanOrEqualTo(STRICT ? 200 : 2_500);
     }
 
-    /** For information: the leader's own disk may be slow too, its two followers are a majority without it. */
+    /** Informational: the leader's disk may be slow too, because its two followers form a majority without it. */
     @Test
     void aLeadersSlowDiskLetsTheOthersGoOn() throws Exception {
         SeedCluster cluster = cluster();
@@ -74,7 +74,7 @@ class SlowDiskIT {
         Measured measured = measure(cluster, leader, List.of((leader + 1) % 3, (leader + 2) % 3));
         System.out.println("300 ms for each fsync of the leader: " + measured);
 
-        assertThat(measured.slow).as("sends go on").isPositive();
+        assertThat(measured.slow).as("sends continue").isPositive();
     }
 
     private Measured measure(SeedCluster cluster, int slow, List<Integer> clientsOf) throws Exception {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Clients that ask a node with a small heap for many large messages, all at a time, and read nothing. */
+/** Many clients concurrently request large messages from a node with a small heap, and never read the responses. */
 class SlowReadersIT {
     private static final int MESSAGES = 40;
     private static final int READERS = 120;
@@ -56,7 +56,7 @@ class SlowReadersIT {
         for (Socket reader : readers) {
             reader.close();
         }
-        await("all are back")
+        await("all messages are requeued")
                 .atMost(Duration.ofSeconds(40))
                 .until(() -> node.get("/queues/large").json().path("depth").asInt() == MESSAGES);
         assertThat(node.complaints()).isEmpty();

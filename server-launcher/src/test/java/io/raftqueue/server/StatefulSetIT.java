@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The pods of {@code dist/statefulset.yaml} as processes of this machine: with the variables, files and probes that Kubernetes
- * would give them. Only names, ports and folders are others.
+ * Runs the pods of {@code dist/statefulset.yaml} as local processes, with the variables, files and probes that
+ * Kubernetes would give them. Only host names, ports and directories differ.
  */
 @Tag("campaign")
 class StatefulSetIT {
@@ -82,7 +82,7 @@ class StatefulSetIT {
         pods.put(pod, processes.start("", environment, DistTest.flagsOfTheImage()));
     }
 
-    /** What stands on this machine for a folder, a port or the addresses of a pod. */
+    /** Maps a pod's directory, port or addresses to their local equivalents. */
     private String here(String pod, String value) throws IOException {
         for (JsonNode mount : container.path("volumeMounts")) {
             String path = mount.path("mountPath").asText();
@@ -120,7 +120,7 @@ class StatefulSetIT {
 
     private Map<String, String> certificate = Map.of();
 
-    /** As cert-manager and the line at the head of the file write them. */
+    /** Returns a secret's files as cert-manager, or the command at the top of the manifest, would write them. */
     private Map<String, String> secret(String name) throws IOException {
         if (name.equals("raftqueue-access")) {
             return Map.of("access.txt", Files.readString(processes.directory().resolve("access.txt")));
@@ -140,7 +140,7 @@ class StatefulSetIT {
         return certificate;
     }
 
-    /** As a kubelet asks: without a token, and whatever the certificate says. */
+    /** Probes like a kubelet: without a token and without verifying the certificate. */
     private boolean probe(String pod, String kind) throws Exception {
         JsonNode get = container.path(kind).path("httpGet");
         return curl(

@@ -16,7 +16,8 @@ class StatusCommandTest {
         assertThat(shortage(true, false, true, true, true)).isEqualTo("n2 is not reached: a majority is left");
         assertThat(shortage(false, false, true, true, true))
                 .isEqualTo("n1, n2 are not reached: one more failure stops the queue");
-        assertThat(shortage(false, false, true)).isNull(); // it does not serve, and that is said before
+        assertThat(shortage(false, false, true))
+                .isNull(); // no quorum: the node is not serving, which is reported earlier
     }
 
     @Test

@@ -11,7 +11,7 @@ class StatusIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    /** The removed one still knows who leads, and that is no help to whoever asks it for messages. */
+    /** The removed node still knows the leader, but cannot serve messages. */
     @Test
     @Tag("slow")
     void printsTheMembersAsATableAndThatTheOneThatWasRemovedDoesNotServe() throws Exception {

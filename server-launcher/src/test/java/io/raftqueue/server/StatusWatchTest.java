@@ -20,7 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 
-/** What {@code queue status --watch} says of a cluster. */
+/** Tests what {@code queue status --watch} reports about a cluster. */
 class StatusWatchTest {
     private static JsonNode json(String text) throws IOException {
         return new ObjectMapper().readTree(text.replace('\'', '"'));
@@ -87,7 +87,7 @@ class StatusWatchTest {
                         "The nodes run different releases: node02 0.2.0; node01 0.3.0. Finish the upgrade.");
     }
 
-    /** The releases before this command say less. */
+    /** Releases that predate this command report less. */
     @Test
     void ofOlderNodesItFindsWhatTheStatusOfOneTells() throws IOException {
         ClusterView.Node older = ClusterView.node("no leader", "", MissingNode.getInstance());

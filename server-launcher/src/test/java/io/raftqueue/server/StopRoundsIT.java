@@ -11,17 +11,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Rounds of SIGTERM while clients of every node send, take, and wait for messages; the node is started again. A stop in
- * good order loses nothing, and lies to nobody: a take under way is answered with its message, with "empty" if that is
- * true, or with 503, and then it took nothing. What is sent while a node goes is stored and acknowledged, or it is not in
- * the queue. Four rounds here; {@code -Dqueue.rounds=20} for the long form.
+ * Rounds of SIGTERM and restart while clients of every node send, take and long-poll. A graceful shutdown loses nothing
+ * and gives only accurate responses: a take in flight gets its message, a true empty result, or a 503 that means
+ * nothing was taken. A message sent during shutdown is either stored and acknowledged, or not in the queue. Runs four
+ * rounds by default; use {@code -Dqueue.rounds=20} for a long run.
  */
 @Tag("campaign")
 class StopRoundsIT {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 4);
     private static final long SEED = Long.getLong("queue.seed", 1);
 
-    /** A request that was begun so long ago has been read, however busy the machine is; its connection is not cut. */
+    /** A request this old has been read even on a busy machine, so its connection must not be dropped. */
     private static final long READ_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @RegisterExtension
@@ -30,7 +30,7 @@ class StopRoundsIT {
     @Test
     void aStopLosesNothingAndAnswersEverybody() throws Exception {
         var cluster = new SeedCluster(processes).startAll();
-        cluster.send(0, "0"); // makes the queue
+        cluster.send(0, "0"); // creates the queue
         assertThat(cluster.receive(0)).isEqualTo("0");
         var random = new Random(SEED);
         WaitingClients clients = processes.own(WaitingClients.start(cluster, SEED));
@@ -56,7 +56,7 @@ class StopRoundsIT {
                                     || cut.call().called() < stopped - READ_NANOS
                                     || cut.call().called() > gone)
                             .map(cut -> cut.seenFrom(stopped)))
-                    .as("cut off, though read before the SIGTERM, %s", story)
+                    .as("interrupted although read before the SIGTERM, %s", story)
                     .isEmpty();
 
             cluster.start(victim);
@@ -71,15 +71,15 @@ class StopRoundsIT {
                 .isEmpty();
     }
 
-    /** The leader, a follower, the leader, and again. */
+    /** Cycles through the leader, a follower twice, and the leader. */
     private static int victim(int round, SeedCluster cluster, Random random) {
         int leader = cluster.leader();
         return round % 4 == 0 || round % 4 == 3 ? leader : (leader + 1 + random.nextInt(2)) % 3;
     }
 
-    /** Until the node works at several takes that were begun so long ago. */
+    /** Waits until the node has several takes of at least this age in flight. */
     private static void awaitWaiting(WaitingClients clients, int node, long ageNanos, String story) {
-        await("takes under way, " + story)
+        await("takes in flight, " + story)
                 .atMost(NodeProcess.SOON)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> clients.takesUnderWay(node, ageNanos) >= 3);

@@ -10,13 +10,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The classes of the jar, stored as the script {@code queue} does it. Without them, each start takes twice as long. */
+/**
+ * A class data sharing (CDS) archive of the jar, like the one that the {@code queue} script creates. It halves the
+ * startup time.
+ */
 final class StoredClasses {
     static final List<String> FLAGS = List.of("-XX:SharedArchiveFile=" + archive(), "-Xlog:cds*=off");
 
     private StoredClasses() {}
 
-    /** The first of the JVMs that run the tests makes it. */
+    /** Returns the archive, which the first test JVM creates. */
     private static Path archive() {
         Path jar = Path.of(System.getProperty("queue.jar")).toAbsolutePath();
         Path archive = Path.of(jar + ".jsa");

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What has to be on disk is forced before anybody hears of it: the order of a live node's system calls, by strace. */
+/** Uses strace on a running node to check that durable state is fsynced before any peer or client is told about it. */
 @Tag("machine")
 class SystemCallOrderIT {
     private static final String SEGMENT = "log-\\d+\\.seg";
@@ -39,7 +39,7 @@ class SystemCallOrderIT {
         return processes.own(SystemCalls.of(node.pid(), processes.directory().resolve(node.pid() + ".strace")));
     }
 
-    /** What of these calls comes latest, of those that ended before this one began; null if none. */
+    /** Returns the latest of the calls that completed before the given one started, or null if there is none. */
     private static Call last(List<Call> calls, Call before) {
         return calls.stream()
                 .filter(call -> call.ended() < before.began() && call.result() >= 0)
@@ -47,7 +47,7 @@ class SystemCallOrderIT {
                 .orElse(null);
     }
 
-    /** Whether the file that was written was forced between the two. */
+    /** Whether the written file was fsynced between the two calls. */
     private static boolean forcedBetween(List<Call> calls, Call write, Call later) {
         return calls.stream()
                 .anyMatch(call -> call.isForce()
@@ -65,7 +65,7 @@ class SystemCallOrderIT {
 
     private record Told(RaftMessage message, Call call) {}
 
-    /** The consensus' messages in what went to sockets: frame, peer message, then the message of the consensus itself. */
+    /** Decodes the Raft messages written to sockets. Each is wrapped in a peer message, which is wrapped in a frame. */
     private static List<Told> told(List<Call> calls) {
         var told = new ArrayList<Told>();
         for (Call call : calls) {
@@ -73,7 +73,7 @@ class SystemCallOrderIT {
             while (bytes.remaining() > 8) {
                 int length = bytes.getInt(bytes.position());
                 if (length <= 0 || length > bytes.remaining() - 8) {
-                    break; // HTTP, or a frame that came in pieces
+                    break; // HTTP, or a frame split across writes
                 }
                 ByteBuffer payload = bytes.slice(bytes.position() + 8, length);
                 bytes.position(bytes.position() + 8 + length);
@@ -91,7 +91,7 @@ class SystemCallOrderIT {
         return told;
     }
 
-    /** Which call wrote each entry. */
+    /** Maps each entry's index to the call that wrote it. */
     private static Map<Long, Call> entries(List<Call> calls) {
         var entries = new TreeMap<Long, Call>();
         for (Call write : writesOf(calls, SEGMENT)) {
@@ -161,12 +161,14 @@ class SystemCallOrderIT {
                 }
             }
         }
-        System.out.printf("fdatasync before the vote: %d votes granted, %d asked for%n", granted, asked);
+        System.out.printf("fdatasync before the vote: %d votes granted, %d requested%n", granted, asked);
         assertThat(granted).isPositive();
         assertThat(asked).isPositive();
     }
 
-    /** Each record is written to one slot and forced, then to the other one without: every second write. */
+    /**
+     * Returns every second write, because each record is written to one slot with an fsync, then to the other without.
+     */
     private static List<Call> firstSlots(List<Call> calls) {
         List<Call> writes = writesOf(calls, TERM_AND_VOTE);
         var first = new ArrayList<Call>();
@@ -208,7 +210,7 @@ class SystemCallOrderIT {
                     .isTrue();
             earlier = write;
         }
-        System.out.println("fdatasync before 201: " + answers.size() + " answers");
+        System.out.println("fdatasync before 201: " + answers.size() + " responses");
     }
 
     @Test
@@ -216,14 +218,14 @@ class SystemCallOrderIT {
         Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
         NodeProcess node = single();
         String message = "x".repeat(20_000);
-        for (int i = 0; i < 1_500; i++) { // some segments, of which Raft itself keeps the last 1,000 entries
+        for (int i = 0; i < 1_500; i++) { // fills several segments; Raft itself retains the last 1,000 entries
             assertThat(node.post("/queues/default/messages", message).status()).isEqualTo(201);
         }
         SystemCalls trace = trace(node);
         while (node.post("/queues/default/receive?max=100", "").status() == 200) {}
         assertThat(node.post("/snapshot", "").status()).isEqualTo(204);
         Path first = processes.directory().resolve("tmp/node01/log-000000000001.seg");
-        await("a segment goes").atMost(NodeProcess.SOON).until(() -> !Files.exists(first));
+        await("a segment is deleted").atMost(NodeProcess.SOON).until(() -> !Files.exists(first));
         List<Call> calls = trace.stop();
 
         List<Call> renames = calls.stream()
@@ -254,11 +256,11 @@ class SystemCallOrderIT {
                     .as("the directory forced between %s and %s", published, unlink)
                     .isTrue();
         }
-        System.out.println("snapshot forced, named, directory forced, then gone: "
+        System.out.println("snapshot forced, renamed, directory forced, then deleted: "
                 + gone.stream().map(SystemCallOrderIT::to).toList());
     }
 
-    /** The last name among its arguments. */
+    /** Returns the file name of the call's last path argument. */
     private static String to(Call call) {
         String path =
                 call.texts().isEmpty() ? "" : call.texts().get(call.texts().size() - 1);

@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What was measured in the rounds of a drill, in milliseconds. */
+/** The durations measured in the rounds of a test, in milliseconds. */
 final class Timings {
     private final List<Long> millis = new ArrayList<>();
 
@@ -24,7 +24,6 @@ final class Timings {
         return millis.get(millis.size() - 1);
     }
 
-    /** As it is quoted. */
     @Override
     public String toString() {
         return "min %d / median %d / max %d ms in %d rounds".formatted(millis.get(0), median(), max(), millis.size());

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code queue token}: the token is valid for what was said, and its file has no secret. */
+/** {@code queue token} creates a token with the requested permissions and stores no secret in the access file. */
 class TokenCommandTest {
     @TempDir
     Path folder;
