@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** How an operator does each {@link OperatorStep} of an {@link OperatorSchedule}. */
+/** Implements each {@link OperatorStep} of an {@link OperatorSchedule}. */
 final class OperatorHands {
     private static final int VOTERS = OperatorSchedule.VOTERS;
     private static final long HANGS_NANOS = 10_000 * SimulatedNodes.MILLI;
@@ -20,11 +20,11 @@ final class OperatorHands {
     private final NodeRandom random;
     private final LoadClients clients;
     private final SimulatedDisk[] copies = new SimulatedDisk[VOTERS];
-    /** Where each member was when the copies were made. */
+    /** The members' addresses at the time of the backups. */
     private List<String> addressesInCopies = List.of();
 
     private int moves;
-    /** The member that is removed on purpose. */
+    /** The member that is being removed deliberately. */
     @Nullable
     SimulatedMember leaving;
 
@@ -69,7 +69,7 @@ final class OperatorHands {
         startAll();
     }
 
-    /** Callers at the others must not notice more than an election. */
+    /** Restarts the members one by one. Clients of the other members may see an election, but no failed calls. */
     void rollingRestart() {
         for (SimulatedMember m : nodes.members) {
             int failed = clients.failed;
@@ -91,7 +91,7 @@ final class OperatorHands {
             stop(m);
             copies[m.slot] = m.disk.killed();
             nodes.start(m);
-            schedule.within("ready again after its copy", () -> schedule.ready(m));
+            schedule.within("ready again after its backup", () -> schedule.ready(m));
             schedule.passes(random.nextInt(3_000));
         }
     }
@@ -101,7 +101,7 @@ final class OperatorHands {
         m.stopped = false;
     }
 
-    /** As the manual says, whatever the clock of that machine shows. */
+    /** Restores the backup with a restore marker, as documented, and sometimes skews the machine's clock. */
     private void putBackMarked(SimulatedMember m) {
         putBack(m);
         m.disk.put("restored", new byte[0]);
@@ -143,8 +143,8 @@ final class OperatorHands {
     }
 
     /**
-     * Copies from before a move have the old addresses, so members may be unable to find each other. Only then, and only
-     * for a member that says so, does the operator give it the current -members.
+     * Backups from before a move contain the old addresses, so members may be unable to find each other. Only then, and
+     * only for a member that reports it, does the operator supply the current -members.
      */
     private void correctRestoredAddresses() {
         if (addresses().equals(addressesInCopies)) {
@@ -166,9 +166,9 @@ final class OperatorHands {
                 || reason.contains("waiting to be added");
     }
 
-    /** One disk is left. It has what was sent since the copies. */
+    /** Restores a backup beside the one surviving disk, which has the messages sent since the backups. */
     void restoreBesideSurvivor() {
-        backUp(); // a copy from before its disk was replaced has no vote
+        backUp(); // a backup from before a disk replacement has no vote
         schedule.passes(random.nextInt(8_000));
         SimulatedMember survivor = schedule.any();
         stopAll();
@@ -202,9 +202,9 @@ final class OperatorHands {
         nodes.start(m);
     }
 
-    /** The same line, however old it is; a former -leader has -paddr instead. */
+    /** Wipes the directory and keeps the command line, however stale, except that -leader is replaced by -paddr. */
     private void empty(SimulatedMember m) {
-        clients.unanswered(m); // it may still run, and its callers end with it
+        clients.unanswered(m); // it may still be running, and its calls end with it
         m.wipe();
         if (m.begin instanceof Begin.Bootstrap) {
             m.begin = joinsNeighbour(m);
@@ -219,7 +219,7 @@ final class OperatorHands {
         return new Begin.Join(neighbour(m).address);
     }
 
-    /** Nobody may serve as if nothing had happened. */
+    /** Restarts with unchanged command lines after a majority of the disks is lost. No member may report ready. */
     void sameLinesAfterLoss() {
         stopAll();
         schedule.open = false;
@@ -231,7 +231,7 @@ final class OperatorHands {
         schedule.passes(20_000);
         for (SimulatedMember m : nodes.members) {
             if (schedule.ready(m)) {
-                nodes.wrong("lost majority: " + m.name + " says that it is ready, and most disks are gone");
+                nodes.wrong("lost majority: " + m.name + " reports ready although most disks are gone");
             } else if (m.stopped && nodes.stops.stream().noneMatch(why -> belongsElsewhere(m, why))) {
                 nodes.wrong(NodeSchedule.STOPPED + nodes.stops);
             }
@@ -259,20 +259,20 @@ final class OperatorHands {
         }
         nodes.start(m);
         schedule.passes(8_000);
-        requireNotReady(m, "reaches nobody");
+        requireNotReady(m, "cannot reach any peer");
         nodes.network.heal();
     }
 
     void disksStandStill() {
         nodes.members.forEach(m -> m.disk.forcesTake(() -> HANGS_NANOS));
         schedule.passes(8_000);
-        nodes.members.forEach(m -> requireNotReady(m, "waits for its disk, as all do"));
+        nodes.members.forEach(m -> requireNotReady(m, "has a stalled disk, like all members"));
         nodes.members.forEach(m -> m.disk.forcesTake(() -> 0));
     }
 
     private void requireNotReady(SimulatedMember m, String trouble) {
         if (schedule.ready(m)) {
-            nodes.wrong("ready: so says " + m.name + ", which " + trouble);
+            nodes.wrong("ready: reported by " + m.name + ", which " + trouble);
         }
     }
 
@@ -281,7 +281,7 @@ final class OperatorHands {
         settle(m, "host" + m.slot + ":" + (4000 + moves));
     }
 
-    /** Of a line with -members, a node is only made to correct its own part. */
+    /** Changes the member's address. In a -members list, only the member's own entry is updated. */
     private static void settle(SimulatedMember m, String address) {
         m.address = address;
         if (m.begin instanceof Begin.Members fixed) {
@@ -298,7 +298,7 @@ final class OperatorHands {
         nodes.start(m);
     }
 
-    /** The operator names the new addresses to each, as far as a start line can. */
+    /** Moves all members and puts the new addresses on each command line. */
     void moveAll() {
         stopAll();
         nodes.members.forEach(this::move);
@@ -351,12 +351,12 @@ final class OperatorHands {
         m.wipe();
         m.name = "node" + m.slot + "after" + nodes.now / SimulatedNodes.MILLI;
         m.begin = new Begin.Join(asked.address);
-        Arrays.fill(copies, null); // of other members
+        Arrays.fill(copies, null); // the backups belong to the previous membership
         nodes.start(m);
-        schedule.within("ready in the place of another", () -> schedule.ready(m));
+        schedule.within("the replacement is ready", () -> schedule.ready(m));
     }
 
-    /** It may have been removed meanwhile, moved, or have lost its directory too. */
+    /** Keeps one member down while the others change. It may also be removed, move or lose its directory. */
     void missAllChanges() {
         SimulatedMember away = schedule.any();
         stop(away);
@@ -367,7 +367,7 @@ final class OperatorHands {
             leaving = null;
         }
         for (SimulatedMember m : nodes.members) {
-            if (m != away && removed && random.nextBoolean()) { // else there would be no majority without it
+            if (m != away && removed && random.nextBoolean()) { // otherwise there would be no majority without it
                 replaceByAnother(m);
             } else if (m != away) {
                 stop(m);
@@ -379,7 +379,7 @@ final class OperatorHands {
         boolean moves = random.nextBoolean();
         if (moves) {
             move(away);
-            away.begin = currentMembers(); // as all have moved
+            away.begin = currentMembers(); // because all members have moved
         }
         if (!moves && random.nextBoolean()) {
             empty(away);

@@ -12,9 +12,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A cluster in the hands of an operator, whose {@link OperatorStep}s follow each other as the seed says, while callers send
- * and take. After each step all members must be ready, serve and hold the same, and nothing may be lost but what the step is
- * said to cost. Who cannot go on must say why, and what to do: the operator does it.
+ * A seeded sequence of {@link OperatorStep}s on a cluster while clients send and take. After each step all members must
+ * be ready, serve requests and hold the same state, and nothing may be lost beyond the step's documented cost. A member
+ * that cannot proceed must report the cause and the remedy, which the operator then applies.
  */
 final class OperatorSchedule {
     static final int VOTERS = 3;
@@ -30,15 +30,15 @@ final class OperatorSchedule {
     private final NodeDelivery delivery;
     private final OperatorHands hands;
     private final OperatorAdvice advice;
-    /** Of each start of a member. */
+    /** The published status of each run of a member. */
     private final Map<ReplicaCore, PublishedStatus> boards = new IdentityHashMap<>();
-    /** As the load balancer saw it last, which asks once a second. */
+    /** Readiness as last seen by a load balancer that probes once per second. */
     private final boolean[] trusted = new boolean[VOTERS];
 
     private long askedAt;
-    /** What is switched off once the cluster works. */
+    /** The mutation to apply once the cluster is running. */
     Consumer<SimulatedNodes> mutant = unchanged -> {};
-    /** Whether callers are let in. */
+    /** Whether clients may send requests. */
     boolean open = true;
 
     OperatorSchedule(long seed) {
@@ -52,7 +52,7 @@ final class OperatorSchedule {
         advice = new OperatorAdvice(nodes, hands);
     }
 
-    /** What was found wrong; nothing if all went well. */
+    /** Runs the schedule and returns the violations, if any. */
     List<String> run(List<OperatorStep> allowed) {
         begin();
         mutant.accept(nodes);
@@ -70,7 +70,7 @@ final class OperatorSchedule {
         return nodes.verdicts;
     }
 
-    /** By a fixed list, or one after the other by joining the first. */
+    /** Forms the cluster from a static member list, or by joining the first node one by one. */
     private void begin() {
         if (random.nextBoolean()) {
             nodes.found(VOTERS);
@@ -92,7 +92,7 @@ final class OperatorSchedule {
         return nodes.members.get(random.nextInt(VOTERS));
     }
 
-    /** As /readyz says it. */
+    /** Returns what /readyz would report. */
     boolean ready(SimulatedMember m) {
         return m.up && notReady(m).isEmpty();
     }
@@ -101,19 +101,19 @@ final class OperatorSchedule {
         PublishedStatus board = boards.computeIfAbsent(m.core, core -> new PublishedStatus(new CoreStatusSource(core)));
         if (SimulatedNodes.runs(m)) {
             board.post(m.now(), true);
-            m.dirty = true; // it asks its leader whether it can serve
+            m.dirty = true; // the readiness check sends a read request to the leader
         }
         return board.status().notReady();
     }
 
     private void allServe(String after) {
         within("all members ready after " + after, () -> nodes.members.stream().allMatch(this::ready));
-        within("answers to what was asked before the end of " + after, () -> clients.waiting() == 0);
+        within("completion of the calls made during " + after, () -> clients.waiting() == 0);
         for (SimulatedMember m : nodes.members) {
             if (nodes.verdicts.isEmpty()) {
                 int failed = clients.failed;
                 clients.send(m, QUEUE, 8);
-                within("an answer at " + m.name + " after " + after, () -> clients.waiting() == 0);
+                within("a response from " + m.name + " after " + after, () -> clients.waiting() == 0);
                 if (clients.failed > failed) {
                     nodes.wrong("not served: " + m.name + " is ready after " + after + ", and a send fails: "
                             + clients.firstFailure);
@@ -122,7 +122,7 @@ final class OperatorSchedule {
         }
     }
 
-    /** What members show that say that they are ready is the same wherever they have come equally far. */
+    /** Checks that ready members have the same state at the same applied index. */
     private void requireTheSameOfAll() {
         Map<Long, SimulatedMember> at = new HashMap<>();
         for (SimulatedMember m : nodes.members) {
@@ -144,7 +144,7 @@ final class OperatorSchedule {
             pass(random.nextInt(8) == 0);
         }
         if (nodes.verdicts.isEmpty()) {
-            nodes.wrong(NodeSchedule.STUCK + what + " is not there within " + PATIENCE_SECONDS + " s; "
+            nodes.wrong(NodeSchedule.STUCK + what + " did not happen within " + PATIENCE_SECONDS + " s; "
                     + nodes.members.stream()
                             .map(m -> m.up
                                     ? notReady(m) + " " + boards.get(m.core).status()
@@ -189,7 +189,7 @@ final class OperatorSchedule {
                 return;
             }
             clients.take(any(), QUEUE, 100);
-            within("an answer to a take", () -> clients.waiting() == 0);
+            within("a response to a take", () -> clients.waiting() == 0);
         }
         nodes.wrong(NodeSchedule.STUCK + "the queue cannot be emptied");
     }

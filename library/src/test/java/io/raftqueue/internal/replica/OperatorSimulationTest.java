@@ -9,8 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Seeded clusters in the hands of an operator: see {@link OperatorSchedule}. {@code -Dsimulation.operator.schedules=} says
- * how many, {@code -Dsimulation.seed=} where to begin.
+ * Runs seeded operator simulations: see {@link OperatorSchedule}. {@code -Dsimulation.operator.schedules=} sets the
+ * number of schedules and {@code -Dsimulation.seed=} the first seed.
  */
 @Tag("campaign")
 class OperatorSimulationTest {
@@ -28,7 +28,7 @@ class OperatorSimulationTest {
         costsNothingMoreThanIsSaid(List.of(OperatorStep.values()), SCHEDULES);
     }
 
-    /** The copies have the addresses from before the exchange, and the member without a copy has none. */
+    /** The backups have the addresses from before the swap, and the member without a backup has none. */
     @Test
     void aMajorityIsRestoredAfterAddressesWereExchanged() {
         costsNothingMoreThanIsSaid(List.of(OperatorStep.EXCHANGE_ADDRESSES, OperatorStep.RESTORE_MAJORITY), SCHEDULES);

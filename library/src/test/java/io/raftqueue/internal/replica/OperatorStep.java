@@ -2,32 +2,32 @@ package io.raftqueue.internal.replica;
 
 import java.util.function.Consumer;
 
-/** What the manual tells an operator to do, mistakes that it warns of, and trouble that "ready" must not hide. */
+/** The documented operator procedures, the mistakes that the manual warns of, and faults that readiness must expose. */
 enum OperatorStep {
     RESTART(OperatorHands::restart),
     RESTART_ALL(OperatorHands::restartAll),
-    /** The next member is stopped as soon as the one before says that it is ready. */
+    /** Stops each member as soon as the previous one reports ready. */
     ROLLING_RESTART(OperatorHands::rollingRestart),
     BACK_UP(OperatorHands::backUp),
-    /** The mistake: the others went on without that copy. */
+    /** A mistake: restores one member although the others have moved on. */
     RESTORE_ONE(OperatorHands::restoreOne),
     RESTORE_MAJORITY(OperatorHands::restoreMajority),
     RESTORE_ALL(OperatorHands::restoreAll),
     RESTORE_BESIDE_SURVIVOR(OperatorHands::restoreBesideSurvivor),
     REPLACE_DIRECTORY(OperatorHands::replaceDirectory),
-    /** The mistake: most disks are gone, and everybody is started as ever. Then the disks are found again. */
+    /** A mistake: restarts all members as usual after most disks are lost. The disks are then recovered. */
     SAME_LINES_AFTER_LOSS(OperatorHands::sameLinesAfterLoss),
-    /** The machine does not find the others by their names. */
+    /** Starts a member that cannot resolve the others' host names. */
     START_WHERE_NOBODY_IS_REACHED(OperatorHands::startWhereNobodyIsReached),
-    /** All of them, for some seconds. */
+    /** Stalls all disks for several seconds. */
     DISKS_STAND_STILL(OperatorHands::disksStandStill),
     MOVE_ONE(OperatorHands::moveOne),
     MOVE_ALL(OperatorHands::moveAll),
     EXCHANGE_ADDRESSES(OperatorHands::exchangeAddresses),
     REMOVE_AND_BRING_BACK(OperatorHands::removeAndBringBack),
-    /** The others keep their start lines, which name the one that went. */
+    /** The others keep their command lines, which still name the removed member. */
     REPLACE_BY_ANOTHER(OperatorHands::replaceByAnother),
-    /** A member is away while the two others, and so all that it knows, are replaced or move. */
+    /** One member is down while both others, the only peers that it knows, are replaced or moved. */
     MISS_ALL_CHANGES(OperatorHands::missAllChanges);
 
     final Consumer<OperatorHands> way;

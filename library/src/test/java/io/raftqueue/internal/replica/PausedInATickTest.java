@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A pause may begin after the raft thread has sampled the clocks, and before the tick that uses the sample. */
+/** A pause may start after the Raft thread has sampled the clocks and before the tick that uses the sample. */
 class PausedInATickTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

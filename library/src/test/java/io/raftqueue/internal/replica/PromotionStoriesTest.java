@@ -10,7 +10,7 @@ import io.raftqueue.internal.net.PeerMessage.Admin;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Which learners become voters. */
+/** Tests the promotion of learners to voters. */
 class PromotionStoriesTest {
     private final NodeStory story = new NodeStory(3);
 
@@ -22,7 +22,7 @@ class PromotionStoriesTest {
     void aLearnerThatDiedDoesNotKeepTheNextOneFromItsVote() {
         SimulatedMember leader = story.leader();
         SimulatedMember dies = story.nodes.join(new Begin.AwaitJoin());
-        // It holds the log before its own coming in is committed, and dies before it can be given a vote.
+        // The learner catches up before its addition commits, and dies before it can be promoted.
         story.network = (to, message) -> to == leader || to == dies || !isAppend(message);
         story.ask(leader, Admin.Kind.JOIN, dies, 30);
         story.within(

@@ -16,7 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What was put back is kept by the log as long as it waits, through all that the log does, and no longer. */
+/**
+ * The log retains a returned message across snapshots, reclamation and restarts for exactly as long as it is queued.
+ */
 class PutBackStoriesTest {
     private static final int BIG = 200 << 10;
 
@@ -48,7 +50,7 @@ class PutBackStoriesTest {
                 .isEqualTo(new Result.PutBack(numbers.length));
     }
 
-    /** The log holds nothing of before but what still waits. */
+    /** Snapshots and reclaims until the log retains only the messages that are still queued. */
     private void reclaimed(SimulatedMember at) {
         long last = at.core.log.lastIndex();
         at.core.snapshots.take();
@@ -108,7 +110,7 @@ class PutBackStoriesTest {
         assertReadable(follower, (Result.Taken) story.answered(take), 2, 3);
     }
 
-    /** The caller may hear of it by a snapshot only, when the bodies are nowhere else. */
+    /** The caller may learn of its take only from a snapshot, which is then the only source of the bodies. */
     @Test
     void takenAgainUnheardItComesWithTheSnapshotToo() {
         send(1, 2, 3);
@@ -161,14 +163,16 @@ class PutBackStoriesTest {
         reclaimed(now);
         reclaimed(now);
         assertThat(now.core.log.sizeInBytes())
-                .as("what is gone takes no more room than what waits")
+                .as("garbage takes no more space than queued messages")
                 .isLessThan((2 * 9 + 3) * BIG);
         for (int number = 1; number <= 9; number++) {
             assertReadable(now, take(1), number);
         }
     }
 
-    /** Fetches, returns, snapshots, power cuts and members that were away, in any order: what waits can be read everywhere. */
+    /**
+     * Queued messages stay readable on every member after any mix of takes, returns, snapshots, power cuts and outages.
+     */
     @Test
     void whateverHappensWhatWaitsCanBeRead() {
         for (long seed = 1; seed <= 3; seed++) {
@@ -226,7 +230,10 @@ class PutBackStoriesTest {
         }
     }
 
-    /** The power fails at one or all, or one is away until the others have forgotten what it lacks. */
+    /**
+     * Cuts the power of one or all members, or keeps one down until the others have compacted the entries that it
+     * lacks.
+     */
     private void disturb(Random random) {
         if (random.nextInt(4) == 0) {
             restartAll();

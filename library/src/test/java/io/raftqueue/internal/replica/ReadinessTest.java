@@ -22,7 +22,7 @@ import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** "Ready" is what a rolling restart goes by: the next member is stopped then. */
+/** A rolling restart relies on readiness to decide when to stop the next member. */
 class ReadinessTest {
     private final LoneCore node = new LoneCore();
 
@@ -33,7 +33,7 @@ class ReadinessTest {
         return core;
     }
 
-    /** The number of the question that this member asked its leader last. */
+    /** Returns the ID of the last read request that this member sent to its leader. */
     private long question(ReplicaCore core) {
         node.pass(core, 20);
         return node.said.stream()
@@ -62,7 +62,7 @@ class ReadinessTest {
         assertThat(board.status().ready()).isTrue();
     }
 
-    /** Whoever starts a cluster learns which node is missing, and at which address it is looked for. */
+    /** The operator learns which node is missing and at which address it is expected. */
     @Test
     void aNodeThatWaitsForTheOthersNamesThem() {
         ReplicaCore core =
@@ -131,7 +131,7 @@ class ReadinessTest {
         assertThat(board.status().ready()).isTrue();
     }
 
-    /** The disks of the others do not answer, though they do. */
+    /** The followers respond, but their disks are stalled. */
     @Test
     void aLeaderThatCommitsNothingSaysSoAndThatItLeadsNoMore() {
         ReplicaCore core = voter();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The majority is lost for good, and one member goes on alone, as {@link DataDirectory#beginGeneration} makes it. */
+/** The majority is lost permanently and one member continues alone, through {@link DataDirectory#beginGeneration}. */
 class RecoveredStoriesTest {
     private static final int SENT = 40;
 
@@ -25,7 +25,7 @@ class RecoveredStoriesTest {
         return ((Result.Sent) story.answered(story.send(at, 300, 30))).firstId();
     }
 
-    /** All are down after some sends, which the survivor has. */
+    /** Sends messages, waits until the survivor has them, stops all members and returns the last message ID. */
     private long lastIdBeforeTheLoss() {
         story.nodes.survivesStops = true;
         long last = 0;
@@ -60,7 +60,7 @@ class RecoveredStoriesTest {
         long last = lastIdBeforeTheLoss();
         recoverSurvivor();
         assertThat(new String(survivor.disk.bytes("FORMAT"), StandardCharsets.US_ASCII))
-                .as("release 0.1 would go on in the old cluster, and refuses this")
+                .as("release 0.1 would rejoin the old cluster, so it must reject this format")
                 .isEqualTo("raftqueue-data 2\n");
         story.nodes.start(survivor);
         story.within(30, () -> story.leaderOrNull() == survivor);
@@ -85,7 +85,7 @@ class RecoveredStoriesTest {
         assertThat(sent(survivor)).isEqualTo(first + 1);
     }
 
-    /** It reads the log from its beginning, when other members were there. */
+    /** The joining node replays the log from the start, including the old membership. */
     @Test
     void oneWithAnEmptiedDirectoryJoinsWithItsUsualLine() {
         lastIdBeforeTheLoss();
@@ -109,7 +109,7 @@ class RecoveredStoriesTest {
                         each.core.state().hash() == survivor.core.state().hash());
     }
 
-    /** The same from a snapshot that was written when other members were there. */
+    /** The joining node receives a snapshot that contains the old membership. */
     @Test
     void itJoinsAlsoWhenItNeedsASnapshotOfOldTimes() {
         for (int i = 0; i < 20; i++) {
@@ -130,7 +130,7 @@ class RecoveredStoriesTest {
         assertThat(waiting(next)).isEqualTo(SENT);
     }
 
-    /** Two of them would be a majority of the old cluster. */
+    /** The two of them would form a majority of the old cluster. */
     @Test
     void othersWithTheirOldDirectoriesStop() {
         lastIdBeforeTheLoss();
@@ -146,7 +146,7 @@ class RecoveredStoriesTest {
         assertThat(story.leaderOrNull()).isSameAs(survivor);
     }
 
-    /** As by two people at once. The later one has nothing yet that its directory did not have. */
+    /** Two operators recover different members concurrently. The later one has stored nothing new yet. */
     @Test
     void ofTwoThatWereRecoveredOnlyOneGoesOn() {
         lastIdBeforeTheLoss();
@@ -166,7 +166,7 @@ class RecoveredStoriesTest {
         assertThat(story.leaderOrNull()).isSameAs(survivor);
     }
 
-    /** The others were only out of reach when the command asked for them. */
+    /** The others were merely unreachable when the recovery command probed them. */
     @Test
     void itDoesNotBeginBesideTheOldCluster() {
         lastIdBeforeTheLoss();
@@ -180,7 +180,7 @@ class RecoveredStoriesTest {
         assertThat(others).contains(story.leaderOrNull());
     }
 
-    /** Whatever a crash leaves, the member is in its old cluster or alone in the new one, and has everything. */
+    /** After any crash the member is either in its old cluster or alone in the new one, with all of its data. */
     @Test
     void aPowerCutAtAnyMomentLeavesTheOldClusterOrTheNewOne() {
         long last = lastIdBeforeTheLoss();
@@ -201,7 +201,7 @@ class RecoveredStoriesTest {
             if (story.leaderOrNull() == null) {
                 assertThat(survivor.core.consensus.configuration().members()).hasSize(3);
                 story.nodes.crash(survivor, true);
-                recoverSurvivor(); // the command again
+                recoverSurvivor(); // rerun the recovery command
                 story.nodes.start(survivor);
                 story.within(30, () -> story.leaderOrNull() == survivor);
             } else {

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What who asks for a join or a removal is told must be true, and asking costs little. */
+/** Join and remove requests must report their true outcome and cause little traffic. */
 class RemovalStoriesTest {
     private final NodeStory story = new NodeStory(3);
 
@@ -52,7 +52,7 @@ class RemovalStoriesTest {
         SimulatedMember next = story.followers().get(0);
         SimulatedMember slow = story.followers().get(1);
         story.network = (to, message) -> to != slow;
-        story.answered(story.send(leader, 10, 5)); // so the slow one is not chosen to lead
+        story.answered(story.send(leader, 10, 5)); // so that the slow member is not chosen as the next leader
 
         CompletableFuture<JoinOutcome> removal = story.ask(next, Admin.Kind.REMOVE, leader, 10);
         story.within(1, next.core::ready);
@@ -67,7 +67,7 @@ class RemovalStoriesTest {
         assertThat(members(next)).isEqualTo(2);
     }
 
-    /** The Raft port of one member is closed: it reaches the others, and hears nobody. It cannot take over. */
+    /** One member's Raft port is closed: it can send but receives nothing, so it cannot become leader. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void theLeaderIsRemovedThoughOneMemberIsDeaf(int which) {
@@ -83,7 +83,7 @@ class RemovalStoriesTest {
         assertThat(members(four.leader())).isEqualTo(3);
     }
 
-    /** It answers the leader, so that only its attempt to take over shows that it cannot. */
+    /** The member responds to the leader, so only its election attempt reveals that it cannot become leader. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void theLeaderIsRemovedThoughOneMemberHearsOnlyTheLeader(int which) {
@@ -100,7 +100,7 @@ class RemovalStoriesTest {
         assertThat(removal).isCompleted();
     }
 
-    /** "Reachable" says how many more may fail. */
+    /** The reachable count tells operators how many more members may fail. */
     @Test
     void whoAnswersTheLeaderNothingIsNotReachable() {
         SimulatedMember leader = story.leader();
@@ -147,7 +147,7 @@ class RemovalStoriesTest {
         SimulatedMember asked = story.followers().get(0);
         SimulatedMember newcomer = story.nodes.join(new Begin.AwaitJoin());
         AtomicBoolean loses = new AtomicBoolean(firstAnswerIsLost);
-        // The newcomer says who it is and gets nothing more: a learner that stays far behind.
+        // The new node identifies itself and receives nothing else, so it remains a lagging learner.
         story.network = (to, message) -> to == newcomer
                 ? message instanceof PeerMessage.Hello
                 : !(message instanceof PeerMessage.AdminAnswer && loses.getAndSet(false));
@@ -167,7 +167,9 @@ class RemovalStoriesTest {
                 .hasMessageContaining("its removal was asked for after this join");
     }
 
-    /** It asks each second, as a program that embeds it does, and so comes back at once if nobody tells it. */
+    /**
+     * The node retries its join every second, as an embedded node does, and would rejoin at once unless it is notified.
+     */
     @Test
     void whoIsRemovedWhileItJoinsStaysOutUntilItIsJoinedAgain() {
         SimulatedMember leader = story.leader();
@@ -187,7 +189,7 @@ class RemovalStoriesTest {
         assertThat(again).isCompletedWithValue(JoinOutcome.VOTER);
     }
 
-    /** As the jar does: it asks through a member, and has just had the answer that it catches up. */
+    /** Like the server launcher, the caller joins through a member and has just received CATCHING_UP. */
     @Test
     void aRemovalBetweenTwoRequestsOfOneJoinCounts() {
         SimulatedMember leader = story.leader();
@@ -206,7 +208,7 @@ class RemovalStoriesTest {
         assertThat(members(leader)).isEqualTo(3);
     }
 
-    /** "No member is called so, nothing was applied" would not be true: the join has ended. */
+    /** Reporting "unknown member, not applied" would be wrong, because the removal cancelled the join. */
     @Test
     void aRemovalThatOnlyEndsAJoinIsDone() {
         SimulatedMember leader = story.leader();
@@ -222,7 +224,7 @@ class RemovalStoriesTest {
         assertThat(removal).isCompleted();
     }
 
-    /** Its session ended with its membership: nothing of it will ever be applied, and its callers may go elsewhere. */
+    /** Its session ended with its membership, so its commands will never be applied and callers may retry elsewhere. */
     @Test
     void whatARemovedMemberHasUnderWayIsEndedAtOnce() {
         SimulatedMember leader = story.leader();
@@ -240,7 +242,7 @@ class RemovalStoriesTest {
                 .hasMessageContaining("was removed from its cluster");
     }
 
-    /** Two removed members that passed on each repetition sent each other hundreds of requests a second. */
+    /** If every retry were forwarded, two removed members would send each other hundreds of requests per second. */
     @Test
     void aRequestThatIsRepeatedIsPassedOnOnce() {
         SimulatedMember leader = story.leader();
@@ -253,7 +255,7 @@ class RemovalStoriesTest {
         story.nodes.join(new Begin.Join(story.followers().get(0).address));
         story.passes(9);
 
-        assertThat(passedOn).satisfies(n -> assertThat(n.get()).isBetween(10, 20)); // twice a second
+        assertThat(passedOn).satisfies(n -> assertThat(n.get()).isBetween(10, 20)); // twice per second
     }
 
     private enum Since {
@@ -262,7 +264,7 @@ class RemovalStoriesTest {
         A_NODE_LEADS_THAT_IT_DOES_NOT_KNOW
     }
 
-    /** That node may be the only one whose address the newcomer has. */
+    /** The removed member may be the only address that the new node knows. */
     @ParameterizedTest
     @EnumSource
     void aNewcomerComesInThroughARemovedMember(Since since) {
@@ -299,7 +301,7 @@ class RemovalStoriesTest {
         comesInThrough(story, away);
     }
 
-    /** Its log no longer has the entry that made it a member; only its snapshot says that it was one. */
+    /** The entry that added the member has been compacted, so only its snapshot shows that it was a member. */
     @Test
     void whoWasRemovedStaysOutWhenItIsStartedAgainFromASnapshot() {
         SimulatedMember gone = story.followers().get(0);

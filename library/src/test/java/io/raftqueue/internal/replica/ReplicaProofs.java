@@ -4,7 +4,7 @@ import io.raftqueue.internal.net.PeerCodecTest;
 import io.raftqueue.stock.Proof;
 import java.util.List;
 
-/** The tests of sessions and of what travels between members, for the table of the engine's defects. */
+/** Maps rows of the jgroups-raft defect table to the tests of sessions and of the peer protocol. */
 public final class ReplicaProofs {
     private ReplicaProofs() {}
 
@@ -12,14 +12,14 @@ public final class ReplicaProofs {
         return Proof.of("ClientSessionTest." + method, check);
     }
 
-    /** What travels are these bytes and no others; RoomsTest keeps Java serialization out of all rooms. */
+    /** Pins the wire format. RoomsTest keeps Java serialization out of all packages. */
     private static Proof pinned() {
         return Proof.of(
                 "PeerCodecTest.theBytesOfEachMessageStayWhatTheyAre",
                 () -> new PeerCodecTest().theBytesOfEachMessageStayWhatTheyAre());
     }
 
-    /** The tests of that row. */
+    /** Returns the tests for the row. */
     public static List<Proof> of(String row) {
         return switch (row) {
             case "S1" ->

@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Two disks of three are lost, and older copies put back in their place. What happened since then happens anew, otherwise,
- * while the third member still holds how it was: never do members that say that they are ready differ.
+ * Two of three disks are lost and restored from older backups. The restored members write a new history while the third
+ * still holds the old one. Members that report ready must never diverge.
  */
 @Tag("campaign")
 @Timeout(180)
@@ -35,7 +35,7 @@ class RestoredCopiesStoriesTest {
 
     private int survivor;
 
-    /** Ends with the two restored members at work, and the third one down. */
+    /** Restores two members and leaves them running, with the third one down. */
     private List<String> restoreTwo(ClusterFixture cluster, boolean survivorWroteSnapshot, int sentAfterwards)
             throws Exception {
         cluster.queue(1).send("first");
@@ -43,7 +43,7 @@ class RestoredCopiesStoriesTest {
         int follower = leader == 1 ? 2 : 1;
         survivor = 6 - leader - follower;
         int[] lost = {follower, leader};
-        for (int node : lost) { // the leader last: it does not learn of the term after it
+        for (int node : lost) { // the leader last, so that its backup lacks the next term
             cluster.kill(node);
             copy(cluster.directory(node), backup(node));
             cluster.awaitLeader();
@@ -63,7 +63,7 @@ class RestoredCopiesStoriesTest {
             OwnFiles.delete(cluster.directory(node));
             copy(backup(node), cluster.directory(node));
         }
-        // Terms are told apart by the second, and nobody puts a copy back as fast as this test.
+        // Terms are derived from the start time in seconds, and no real restore is as fast as this test.
         await().atMost(PATIENCE).until(() -> Instant.now().getEpochSecond() > term);
         cluster.start(follower);
         cluster.start(leader);
@@ -88,9 +88,10 @@ class RestoredCopiesStoriesTest {
         }
     }
 
-    /** Only it still has what was acknowledged since the copies. */
+    /** Only the third member still has the writes acknowledged since the backups. */
     @ParameterizedTest(name = "snapshot {0}, {1} messages since")
-    @CsvSource({"false,0", "false,40", "true,3", "true,40"}) // fewer than it holds of the time before, and more
+    @CsvSource({"false,0", "false,40", "true,3", "true,40"
+    }) // fewer and more messages than the survivor has from the old history
     void aThirdMemberThatStartsLaterKeepsWhatItHasAndSaysWhatToDo(boolean wroteSnapshot, int sentAfterwards)
             throws Exception {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
@@ -104,7 +105,7 @@ class RestoredCopiesStoriesTest {
         }
     }
 
-    /** As the manual says: what survived, and only as many copies as a majority needs. */
+    /** Follows the manual: use the survivor and only as many backups as a majority needs. */
     @Test
     void aSurvivorWithOneCopyLosesNothing() throws Exception {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
@@ -128,7 +129,7 @@ class RestoredCopiesStoriesTest {
         }
     }
 
-    /** A mistake: the others went on, and it has forgotten what it acknowledged. */
+    /** A mistake: the others have moved on, and the restored member has lost writes that it acknowledged. */
     @Test
     void aCopyThatIsPutBackBesideALiveMajoritySaysWhatToDo() throws Exception {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {

@@ -8,7 +8,7 @@ import io.raftqueue.internal.queue.Result;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** After a restore, ids go on far above the old ones: once, and not again at some later election. */
+/** After a restore, message IDs jump far ahead exactly once, and not again at a later election. */
 class RestoredMarkStoriesTest {
     private final NodeStory story = new NodeStory(3, 0);
 
@@ -16,7 +16,7 @@ class RestoredMarkStoriesTest {
         return ((Result.Sent) story.answered(story.send(story.leader(), 1_000, 30))).firstId();
     }
 
-    /** That member leads now. */
+    /** Transfers leadership to the member. */
     private void elect(SimulatedMember next) {
         story.leader()
                 .core
@@ -25,7 +25,7 @@ class RestoredMarkStoriesTest {
         story.within(30, () -> story.leaderOrNull() == next);
     }
 
-    /** Of the copies that were put back, one starts when the others have gone on and written a snapshot. */
+    /** One restored member starts after the others have moved on and written a snapshot. */
     @Test
     void aMarkedMemberThatGetsASnapshotHasNothingToTell() {
         SimulatedMember late = story.followers().get(0);
@@ -52,7 +52,7 @@ class RestoredMarkStoriesTest {
         story.within(10, () -> !late.disk.list().contains("restored"));
     }
 
-    /** Whoever asked for votes may hear it when another member leads, and has told the state. */
+    /** A former candidate may receive the notice after another member has become leader and recorded the restore. */
     @Test
     void whatAFollowerHearsLateIsOver() {
         long before = sent();
@@ -62,7 +62,9 @@ class RestoredMarkStoriesTest {
         assertThat(sent()).isEqualTo(before + 1);
     }
 
-    /** Its log has the entry that tells the state, but it does not know yet that this is committed. */
+    /**
+     * The member's log has the entry that records the restore, but the member does not know yet that it is committed.
+     */
     @Test
     void aMarkedMemberThatIsRestartedTellsNothingAgain() {
         SimulatedMember again = story.followers().get(0);

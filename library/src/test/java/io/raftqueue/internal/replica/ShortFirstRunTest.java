@@ -6,7 +6,10 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.log.ClockNote;
 import org.junit.jupiter.api.Test;
 
-/** A program may start a node, send with a delay and end, all between two ticks. Without a note, no time would pass then. */
+/**
+ * An application may start a node, send a delayed message and exit between two ticks. Without a clock record, the
+ * downtime would not count toward the delay.
+ */
 class ShortFirstRunTest {
     @Test
     void theClocksAreNotedAtItsEnd() {

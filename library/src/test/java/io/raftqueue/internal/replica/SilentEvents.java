@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.Role;
 import org.jspecify.annotations.Nullable;
 
-/** Nobody listens; and a replica that must stop fails the test. */
+/** Ignores all events, except that a fatal error fails the test. */
 class SilentEvents implements ReplicaEvents {
     @Override
     public void roleChanged(Role from, Role to, long term) {}

@@ -4,7 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Nobody reads what simulated members in trouble have to say. */
+/** Turns off the library's logging until closed, because simulated faults would flood the log. */
 final class SilentProduct implements AutoCloseable {
     private final Logger product = (Logger) LoggerFactory.getLogger("io.raftqueue");
     private final Level before = product.getLevel();

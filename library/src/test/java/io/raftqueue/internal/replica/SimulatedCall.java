@@ -7,10 +7,10 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A call on one member, as a client sees it.
  *
- * @param queue number of the queue
- * @param value what a send carries; -1 for a take
+ * @param queue the index of the queue
+ * @param value the value that a send carries, or -1 for a take
  * @param node the member's incarnation
- * @param start the how-manieth start of its directory
+ * @param start identifies the run of the member's data directory
  */
 record SimulatedCall(
         int client,

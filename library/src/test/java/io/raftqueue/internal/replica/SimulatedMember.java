@@ -24,14 +24,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a {@link SimulatedNodes}: the real core, state, sessions and log, on a simulated disk, with a clock that
- * drifts. What the product runs on other threads waits in queues here until the schedule runs it.
+ * One member of a {@link SimulatedNodes} cluster: the real core, state machine, sessions and log, on a simulated disk
+ * with a drifting clock. Tasks that run on other threads in production are queued here until the schedule runs them.
  */
 final class SimulatedMember extends SilentEvents {
     static final LogOptions SMALL_LOG = LogOptions.defaults()
             .withSegmentBytes(4096)
             .withTailCacheBytes(2048)
-            .withRetainedBytes(8192) // little, so that snapshots are needed often
+            .withRetainedBytes(8192) // small, so that snapshots are needed often
             .withWatermark(0, 0);
 
     final SimulatedNodes nodes;
@@ -41,48 +41,48 @@ final class SimulatedMember extends SilentEvents {
     Begin begin;
     final ArrayDeque<Runnable> raftTasks = new ArrayDeque<>();
     final ArrayDeque<Runnable> diskTasks = new ArrayDeque<>();
-    /** States to encode for a snapshot. */
+    /** Pending tasks that encode the state for a snapshot. */
     final ArrayDeque<Runnable> encodings = new ArrayDeque<>();
-    /** The force of the log that is under way. */
+    /** The log fsync in progress. */
     private @Nullable Runnable force;
 
     private long forcedAt;
     private long forceTakes;
     SimulatedDisk disk = new SimulatedDisk();
     ReplicaCore core;
-    /** Told of queues that messages came into. */
+    /** Called with the name of each queue that received messages. */
     Consumer<String> arrivals = queue -> {};
 
-    /** Whoever reads a message's body from the log lacks the memory for it. */
+    /** Whether reading a message body from the log throws {@link OutOfMemoryError}. */
     boolean noMemoryForBodies;
 
-    /** Called before each step of the raft thread; it stalls that thread by letting time pass. */
+    /** Called before each step of the Raft thread. It can stall the thread by advancing the time. */
     Consumer<BatchStep> atStep = step -> {};
 
     boolean up;
-    /** Its directory was opened before. */
+    /** Whether the data directory has been opened before. */
     private boolean begun;
 
     boolean paused;
-    /** For good. */
+    /** Whether the member has stopped permanently. */
     boolean stopped;
 
-    /** Its raft thread waits for the disk until then. */
+    /** The time until which the Raft thread is blocked on the disk. */
     long heldUntil;
-    /** Its disk work off that thread goes on then. */
+    /** The time at which background disk tasks can resume. */
     long diskBusyUntil;
 
     boolean dirty;
-    /** What is committed here was compared with the others up to this index. */
+    /** The index up to which committed entries have been compared with those of the other members. */
     long compared;
-    /** The state at this index was compared. */
+    /** The last index at which the state was compared. */
     long comparedState;
 
-    /** When a snapshot of another member took the place of its log. */
+    /** The time at which a snapshot from another member last replaced the log. */
     long installedAt = -1;
 
     double clockRate = 1;
-    /** How far its wall clock is ahead of the right time, in milliseconds. */
+    /** How far the wall clock is ahead of the true time, in milliseconds. */
     long wallError;
 
     private long clock;
@@ -107,7 +107,7 @@ final class SimulatedMember extends SilentEvents {
         return up && core.consensus.leader() != null && core.consensus.leader().equals(incarnation());
     }
 
-    /** Whether nothing can be read there any more. */
+    /** Returns whether the disk or the log has failed, so that nothing can be read. */
     boolean isOff() {
         return disk.isOff() || core.log.failure() != null;
     }
@@ -118,7 +118,7 @@ final class SimulatedMember extends SilentEvents {
         return clock;
     }
 
-    /** The same clock, for whoever reads what this member shows. */
+    /** Returns the same clock as {@link #now} without updating it, for readers of this member's status. */
     private long nanoTime() {
         atStep.accept(BatchStep.READ_MONOTONIC_CLOCK);
         return nodes.statusAges ? clock + (long) ((nodes.now - clockAt) * clockRate) : clock;
@@ -134,14 +134,14 @@ final class SimulatedMember extends SilentEvents {
         nodes.send(this, to, message);
     }
 
-    /** Samples the clocks and then takes the step, as the raft thread does. */
+    /** Samples the clocks and then runs the step, as the Raft thread does. */
     private void step(BatchStep step, Runnable action) {
         core.sampleClocks();
         atStep.accept(step);
         action.run();
     }
 
-    /** Runs a task of the raft thread. */
+    /** Runs a task of the Raft thread. */
     void task(Runnable task) {
         step(BatchStep.TASK, task);
     }
@@ -190,7 +190,7 @@ final class SimulatedMember extends SilentEvents {
         return Long.toString(directory.identity().incarnation().getLeastSignificantBits());
     }
 
-    /** The process ends; with {@code powerCut}, so does the machine: of what was not forced a random part is gone. */
+    /** Kills the process. With {@code powerCut}, a random subset of the unsynced writes is lost too. */
     void crash(boolean powerCut) {
         nodes.log(() -> name + (powerCut ? " loses power" : " is killed"));
         up = false;
@@ -202,7 +202,7 @@ final class SimulatedMember extends SilentEvents {
         disk = powerCut ? disk.crash(i -> nodes.random.nextBoolean()) : disk.restarted();
     }
 
-    /** Its directory is lost. */
+    /** Crashes the member and discards its data directory. */
     void wipe() {
         crash(true);
         begun = false;
@@ -231,11 +231,11 @@ final class SimulatedMember extends SilentEvents {
                 heldUntil = nodes.now + disk.waited();
                 nodes.compare(this);
             }
-            // Now and then it is still under way when the next messages come.
+            // Sometimes the fsync is still in progress when the next messages arrive.
         } while (nodes.random.nextInt(4) > 0 && endForce());
     }
 
-    /** The disk takes as long for this force as it took for the one before. */
+    /** Schedules an fsync that takes as long as the previous one. */
     private void force(Runnable task) {
         force = task;
         forcedAt = nodes.now + forceTakes;
@@ -264,7 +264,7 @@ final class SimulatedMember extends SilentEvents {
         dirty = true;
     }
 
-    /** As another thread does while the raft thread is within a batch. */
+    /** Submits as another thread would while the Raft thread is in the middle of a batch. */
     void submitInNextBatch(Command command, CompletableFuture<Result> caller, long timeoutNanos) {
         raftTasks.add(() -> submit(command, caller, timeoutNanos));
     }
@@ -300,7 +300,7 @@ final class SimulatedMember extends SilentEvents {
             try {
                 diskTasks.remove().run();
             } catch (OutOfMemoryError e) {
-                nodes.log(() -> name + " lacks memory for disk work");
+                nodes.log(() -> name + " runs out of memory in a disk task");
             }
             diskBusyUntil = nodes.now + disk.waited();
             dirty = true;

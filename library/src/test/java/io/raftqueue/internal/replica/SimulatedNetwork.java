@@ -6,7 +6,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 
-/** The links between the members of a {@link SimulatedNodes}: what was sent and has not arrived yet, in its order. */
+/** The links between the members of a {@link SimulatedNodes} cluster, each an ordered queue of in-flight messages. */
 final class SimulatedNetwork {
     private static final int SLOTS = SimulatedNodes.SLOTS;
     private static final int CODED = 32;
@@ -16,18 +16,20 @@ final class SimulatedNetwork {
     private final SimulatedNodes nodes;
     private final ArrayDeque<Frame>[][] links;
     private final boolean[][] cut = new boolean[SLOTS][SLOTS];
-    /** When the sender's port is through with data, and with the rest, which does not wait for data. */
+    /**
+     * The time at which each sender finishes transmitting bulk data, and control messages, which do not wait for data.
+     */
     private final long[][] busyUntil = new long[2][SLOTS];
 
     private final long[] sentBytes = new long[SLOTS];
     private final long[][] queued = new long[SLOTS][SLOTS];
     private long sent;
 
-    /** What one member can send, to all others together; 0 sends at once and counts no bytes. */
+    /** The total outbound bandwidth of a member. Zero means unlimited, and bytes are then not counted. */
     long bytesPerSecond;
 
     long oneWayNanos;
-    /** False is what the checks must notice: heartbeats wait behind data. */
+    /** Mutant switch: if false, heartbeats queue behind bulk data. */
     boolean dataApart = true;
 
     @SuppressWarnings({"unchecked", "rawtypes"})
@@ -41,7 +43,10 @@ final class SimulatedNetwork {
         }
     }
 
-    /** Messages change hands as they are; of each {@link #CODED} one goes through bytes and back, as all do in life. */
+    /**
+     * Passes the message by reference, except that one in {@link #CODEC_INTERVAL} is encoded and decoded as in
+     * production.
+     */
     void send(int from, int to, PeerMessage.Envelope message) {
         if (cut[from][to]) {
             return;
@@ -55,7 +60,7 @@ final class SimulatedNetwork {
         }
     }
 
-    /** Through the sender's port, one after the other; a link that holds too much drops the next one, as in life. */
+    /** Transmits at the sender's bandwidth. As in production, a link with a full queue drops the message. */
     private void sendBytes(int from, int to, PeerMessage.Envelope message) {
         int bytes = PeerCodec.encode(message).length;
         if (queued[from][to] > 0 && queued[from][to] + bytes > PeerLink.MAX_QUEUED) {
@@ -68,7 +73,7 @@ final class SimulatedNetwork {
         enqueue(links[from][to], new Frame(message, busy[from] + oneWayNanos));
     }
 
-    /** In the order of arrival: what is small overtakes data. */
+    /** Inserts the frame by arrival time, so control messages overtake bulk data. */
     private static void enqueue(ArrayDeque<Frame> link, Frame frame) {
         ArrayDeque<Frame> later = new ArrayDeque<>();
         while (!link.isEmpty() && link.getLast().arrives > frame.arrives) {
@@ -78,12 +83,12 @@ final class SimulatedNetwork {
         link.addAll(later);
     }
 
-    /** Messages that members sent so far. */
+    /** Returns the number of messages sent so far. */
     long sent() {
         return sent;
     }
 
-    /** All that members sent so far. */
+    /** Returns the number of bytes sent so far. */
     long sentBytes() {
         return Arrays.stream(sentBytes).sum();
     }
@@ -105,7 +110,7 @@ final class SimulatedNetwork {
         links[from][to].add(new Frame(message, nodes.now + oneWayNanos));
     }
 
-    /** It is gone. What it had sent before may still arrive. */
+    /** Drops the messages to a crashed member. Messages that it sent earlier may still arrive. */
     void dropAllOf(int slot) {
         for (int i = 0; i < SLOTS; i++) {
             clear(i, slot);

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A whole cluster of real cores in one thread, its network and its clients. Nothing happens but by its methods. */
+/** A single-threaded cluster of real cores, with its network and clients. It advances only through its methods. */
 final class SimulatedNodes {
     static final int SLOTS = 7;
     static final long MILLI = 1_000_000L;
@@ -45,11 +45,11 @@ final class SimulatedNodes {
     final List<SimulatedMember> members = new ArrayList<>();
     final CommittedHistory committed = new CommittedHistory(this);
     final NodeClients clients = new NodeClients(this);
-    /** Callers of other queues; null when there are none. */
+    /** The clients of the other queues, or null if there are none. */
     @Nullable
     LoadClients others;
 
-    /** Those who lease messages; null when there are none. */
+    /** The workers that lease messages, or null if there are none. */
     @Nullable
     NodeWorkers workers;
 
@@ -59,36 +59,39 @@ final class SimulatedNodes {
     boolean tracing;
     ConsensusOptions options = OPTIONS;
     LogOptions logOptions = SimulatedMember.SMALL_LOG;
-    /** False is what the checks must notice: acknowledged before it is on disk. */
+    /** Mutant switch: if false, writes are acknowledged before they are durable. */
     boolean forces = true;
-    /** False is what the checks must notice: what is sent again after a failover is not known to be the same. */
+    /** Mutant switch: if false, commands that are resent after a failover are not deduplicated. */
     boolean sessions = true;
-    /** True is what the checks must notice: a lost directory comes back under its old incarnation. */
+    /** Mutant switch: if true, a wiped member comes back with its old incarnation. */
     boolean identityByName;
-    /** False is what the checks must notice: a directory that is put back has the sessions of its first life. */
+    /** Mutant switch: if false, a restored directory reuses the sessions of its earlier run. */
     boolean livesDiffer = true;
-    /** Changes what the checkers are told, which they must notice. */
+    /** Mutant hook that corrupts the history passed to the checkers. */
     UnaryOperator<List<NodeClients.Out>> planted = UnaryOperator.identity();
 
-    /** False is what the checks must notice: a disk that takes long holds up all that its member does. */
+    /** Mutant switch: if false, a slow fsync blocks the Raft thread. */
     boolean forcesApart = true;
-    /** False is what the checks must notice: members answer the questions that they have for their leader. */
+    /** Mutant switch: if false, members respond to their own read requests instead of sending them to the leader. */
     boolean asksLeader = true;
-    /** False is what the checks must notice: who stands still shows what was true before. */
+    /** Mutant switch: if false, a stalled member keeps reporting its last status as current. */
     boolean statusAges = true;
-    /** Does something at each tick of a member that it does not do by itself. */
+    /** Mutant hook that is called on each tick of a member. */
     Consumer<SimulatedMember> interferes = m -> {};
-    /** What becomes of each message on its way; null loses it. */
+    /** Intercepts each message that is sent. Returning null drops it. */
     UnaryOperator<PeerMessage.@Nullable Envelope> carries = UnaryOperator.identity();
 
     ReplicaCore.Rulebook rulebook = Consensus::new;
-    /** Whether emptied members may begin a cluster of their own for a while. What belongs to another than the first is not compared. */
+    /** Whether wiped members may temporarily form a separate cluster. Only members of the first cluster are checked. */
     boolean mayBeginAnew;
 
     private @Nullable UUID firstCluster;
-    /** A member whose product notices a broken invariant stops; then the checks go on with the others. */
+    /**
+     * Whether a member that stops on a broken internal invariant is tolerated, so that the checks continue with the
+     * others.
+     */
     boolean survivesStops;
-    /** What the product's own invariants said when members stopped. */
+    /** The internal invariant failures that made members stop. */
     final List<String> stops = new ArrayList<>();
 
     final Set<Happening> happened = EnumSet.noneOf(Happening.class);
@@ -124,7 +127,7 @@ final class SimulatedNodes {
         members.forEach(SimulatedMember::start);
     }
 
-    /** A leader that serves; null when there is none. */
+    /** Returns a leader that is serving, or null if there is none. */
     @Nullable
     SimulatedMember serving() {
         for (SimulatedMember m : members) {
@@ -135,7 +138,7 @@ final class SimulatedNodes {
         return null;
     }
 
-    /** On a full disk a member does not start; it is started again when there is room. */
+    /** Starts the member. On a full disk it stays down until it is started again with free space. */
     void start(SimulatedMember m) {
         if (m.stopped) {
             return;
@@ -193,20 +196,20 @@ final class SimulatedNodes {
         return !mayBeginAnew || cluster == null || cluster.equals(firstCluster);
     }
 
-    /** What that member committed since last time. */
+    /** Checks the entries that the member has committed since the last call. */
     void compare(SimulatedMember m) {
         if (isOfFirstCluster(m)) {
             committed.compare(m);
         }
     }
 
-    /** Copies of old disks are put back: what was committed since may be gone, and terms come again. */
+    /** Resets the checks after old backups are restored: committed entries may be gone and terms may repeat. */
     void restored() {
         committed.end();
         leaderOfTerm.clear();
     }
 
-    /** Election safety, leader completeness. */
+    /** Checks Election Safety and Leader Completeness. */
     void elected(SimulatedMember m, long term) {
         if (!isOfFirstCluster(m)) {
             return;
@@ -262,7 +265,7 @@ final class SimulatedNodes {
                 asked.clusterId(), asked.to(), "itself", leader, asked.from(), new PeerMessage.Consensus(answer)));
     }
 
-    /** On both ways nothing arrives; nobody is told. */
+    /** Silently drops all traffic to and from the member. */
     void isolate(SimulatedMember m) {
         for (SimulatedMember o : members) {
             if (o != m) {
@@ -272,13 +275,13 @@ final class SimulatedNodes {
         }
     }
 
-    // What members do; a power cut in the middle of it is the end of that member.
+    // Runs an action of a member, and crashes the member if the power fails during it.
 
     void run(SimulatedMember m, Runnable what) {
         try {
             what.run();
             if (m.up) {
-                Throwable failure = m.core.log.failure(); // perhaps that of a thread which nobody waits for
+                Throwable failure = m.core.log.failure(); // possibly from a background task whose result is never read
                 if (failure != null) {
                     throw new LogFailedException(m.name + " stops", failure);
                 }
@@ -287,7 +290,7 @@ final class SimulatedNodes {
             happened.add(Happening.POWER_CUT_IN_A_WRITE);
             crash(m, true);
         } catch (OutOfMemoryError e) {
-            log(() -> m.name + " lacks memory");
+            log(() -> m.name + " runs out of memory");
             crash(m, false);
         } catch (RuntimeException e) {
             stopped(m, e);
@@ -295,8 +298,9 @@ final class SimulatedNodes {
     }
 
     /**
-     * The product noticed what must not be: that is a verdict, but not one of the checks here. After a disk error the
-     * process ends as it should, and the page cache keeps what the disk may lack.
+     * Handles a member that stopped itself. A broken internal invariant is a violation, though not one found by the
+     * checkers. After a disk error the process exits as intended, and the page cache keeps writes that the disk may
+     * lack.
      */
     private void stopped(SimulatedMember m, RuntimeException why) {
         if (why instanceof LogFailedException
@@ -324,7 +328,7 @@ final class SimulatedNodes {
         }
     }
 
-    /** Callers note the answers that came. */
+    /** Lets all clients process their completed calls. */
     void settle() {
         clients.settle();
         if (others != null) {

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A disk that hangs in a force: who has a majority of others needs not wait for it. */
+/** Tests a disk that hangs in fsync. A leader need not wait for it if the other members form a majority. */
 class SlowDiskStoriesTest {
     private static final long HANGS = TimeUnit.SECONDS.toNanos(30);
 
@@ -16,7 +16,7 @@ class SlowDiskStoriesTest {
 
     private void hangs(SimulatedMember member) {
         member.disk.forcesTake(() -> HANGS);
-        story.send(member, 8, 1); // the force of this one is the last that is quick
+        story.send(member, 8, 1); // this send's fsync is the last fast one
         story.passes(1);
     }
 
@@ -55,7 +55,7 @@ class SlowDiskStoriesTest {
         assertThat(leader.core.consensus.term()).isEqualTo(term);
     }
 
-    /** What a majority has only in memory is nobody's answer. */
+    /** An entry that a majority holds only in memory must not be acknowledged. */
     @Test
     void nothingIsAnsweredWhileMostDisksHang() {
         SimulatedMember leader = story.leader();
@@ -65,7 +65,9 @@ class SlowDiskStoriesTest {
         assertThat(call.handle((sent, why) -> why).join()).isInstanceOf(OutcomeUnknownException.class);
     }
 
-    /** It had applied what its own disk did not have yet; a snapshot of that is worth nothing without the entries. */
+    /**
+     * The leader applied entries that were not yet on its own disk. A snapshot of that state is useless without them.
+     */
     @Test
     void aLeaderThatLosesPowerMeanwhileComesBackWithNothingMissing() {
         SimulatedMember leader = story.leader();

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The sending side's pace, and when either side ends it; everything on one thread. */
+/** Tests, on one thread, how the sender throttles a snapshot transfer and when either side aborts it. */
 class SnapshotTransfersTest {
     private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final Member LAGGING = new Member("node02", new UUID(0, 2), "localhost:2", "", false);
@@ -62,13 +62,13 @@ class SnapshotTransfersTest {
         transfers.begin(LAGGING, 0);
         append(100);
         arrived(10);
-        assertThat(pieces()).as("the callers come first").hasSize(1);
+        assertThat(pieces()).as("client traffic has priority").hasSize(1);
         transfers.tick(29 * MILLI);
         assertThat(pieces()).hasSize(1);
         transfers.tick(30 * MILLI);
         assertThat(pieces()).hasSize(2);
         arrived(40);
-        assertThat(pieces()).as("nobody was served meanwhile").hasSize(3);
+        assertThat(pieces()).as("there was no client traffic in between").hasSize(3);
     }
 
     @Test
@@ -100,7 +100,7 @@ class SnapshotTransfersTest {
         return file.startsWith("carried-") && file.endsWith(".tmp");
     }
 
-    /** The newest piece is at the other side, which says so. */
+    /** Acknowledges the latest chunk on behalf of the receiver. */
     private void arrived(long atMillis) {
         List<SnapshotChunk> pieces = pieces();
         SnapshotChunk newest = pieces.get(pieces.size() - 1);
@@ -110,7 +110,7 @@ class SnapshotTransfersTest {
                 atMillis * MILLI);
     }
 
-    /** A caller is served. */
+    /** Appends a client's send. */
     private void append(int bytes) {
         var body = new MessageBody(new byte[bytes], "", Map.of(), 0, null);
         core.consensus.propose(

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** An operator asks for a snapshot twice while the disk's thread is busy with something longer. */
+/** An operator requests two snapshots while the disk thread is busy with a long task. */
 class SnapshotsOnABusyDiskTest {
     private final NodeStory story = new NodeStory(1);
 
@@ -33,7 +33,7 @@ class SnapshotsOnABusyDiskTest {
         return written;
     }
 
-    /** Callers wait for their answers; the others, who need this member's vote and copy, do not. */
+    /** Local callers wait for their results, but peers that need this member's vote and replica do not. */
     @Test
     void whileTheStateIsEncodedTheMemberCommitsAndAppliesNothing() {
         SimulatedMember node = story.leader();
@@ -60,7 +60,7 @@ class SnapshotsOnABusyDiskTest {
         assertThat(node.core.stored.of("default").depth()).isEqualTo(4);
     }
 
-    /** A million messages that are delayed take a third of a second. */
+    /** Hashing a million delayed messages takes a third of a second. */
     @Test
     void aLargeStateIsHashedOnThatThreadToo() {
         SimulatedMember node = story.leader();
@@ -80,7 +80,7 @@ class SnapshotsOnABusyDiskTest {
         assertThat(node.core.snapshots.encoding()).isFalse();
     }
 
-    /** It is tried twice a second while messages are taken. */
+    /** The snapshot is retried twice per second while messages are taken. */
     @Test
     void aFullDiskIsToldOnceAndNotAtEachTry() {
         SimulatedMember node = story.leader();
@@ -115,7 +115,7 @@ class SnapshotsOnABusyDiskTest {
         assertThat(lacking).isCompletedExceptionally();
     }
 
-    /** The leader appends old messages again, so that the log can delete the settled ones behind them. */
+    /** The leader rewrites old messages so that the log can delete the settled ones after them. */
     @Test
     void oldMessagesAreAppendedAgainAfterALackOfMemory() {
         SimulatedMember node = story.leader();

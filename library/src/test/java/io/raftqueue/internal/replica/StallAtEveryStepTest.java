@@ -15,8 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Stalls a whole cluster at each point that one member's raft thread passes while a send is committed, one point a run.
- * Wherever the stall begins, it counts exactly once for delays and times to live, and not at all for leases.
+ * Stalls the whole cluster at each point that one member's Raft thread passes while committing a send, one point per
+ * run. Wherever the stall starts, it counts exactly once toward delays and TTLs, and not at all toward leases.
  */
 class StallAtEveryStepTest {
     private static final int STALL_SECONDS = 60;

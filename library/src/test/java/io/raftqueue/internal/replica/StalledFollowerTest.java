@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A heartbeat that waited through a follower's stall does not say what time it is. */
+/** A heartbeat that was queued during a follower's stall must not be trusted as the current time. */
 @Timeout(120)
 class StalledFollowerTest {
     private static final long HOUR_MILLIS = 3_600_000;
@@ -29,7 +29,7 @@ class StalledFollowerTest {
         return new SendingCommand.SendEach(queue, List.of(sending));
     }
 
-    /** Machines are not paused in the same instant: the followers find the last heartbeat when they go on. */
+    /** Machines are not paused at the same instant, so the followers find a stale heartbeat when they resume. */
     @Test
     void aDelayGoesOnWhileAllArePausedOneAfterTheOther() {
         NodeStory story = new NodeStory(3);
@@ -43,7 +43,7 @@ class StalledFollowerTest {
         story.passes(60);
         story.nodes.members.forEach(m -> m.paused = false);
         story.nodes.members.forEach(
-                m -> { // as the raft thread does: what waited goes before the tick
+                m -> { // as on the Raft thread, queued messages are processed before the tick
                     for (int from = 0; from < 3; from++) {
                         while (story.nodes.network.pending(from, m.slot)) {
                             m.receive(story.nodes.network.poll(from, m.slot, false));

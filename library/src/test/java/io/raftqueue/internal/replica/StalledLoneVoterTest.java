@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The only voter leads on after a stall. What a learner forwards then must follow the new no-op, as its own sends do. */
+/**
+ * A single voter remains leader after a stall. Commands forwarded by a learner must then follow the new no-op, like its
+ * own.
+ */
 class StalledLoneVoterTest {
     private static boolean isAnswer(PeerMessage message) {
         return message instanceof PeerMessage.Consensus c
@@ -26,7 +29,7 @@ class StalledLoneVoterTest {
         SimulatedMember leader = story.leader();
         story.passes(1);
         SimulatedMember learner = story.nodes.join();
-        story.network = (to, message) -> !(isAnswer(message) && learner.core.session.open()); // it is not promoted
+        story.network = (to, message) -> !(isAnswer(message) && learner.core.session.open()); // prevents promotion
         story.within(30, learner.core.session::open);
         assertThat(leader.core.consensus.configuration().voters()).hasSize(1);
         leader.paused = true;
@@ -36,7 +39,8 @@ class StalledLoneVoterTest {
                 story.submit(learner, new SendingCommand.SendEach(NodeStory.QUEUE, List.of(sending)), 30);
         story.step();
         leader.paused = false;
-        while (story.nodes.network.pending(learner.slot, leader.slot)) { // as the raft thread does: tasks, then tick
+        while (story.nodes.network.pending(
+                learner.slot, leader.slot)) { // as on the Raft thread: tasks first, then the tick
             PeerMessage.Envelope waited = story.nodes.network.poll(learner.slot, leader.slot, false);
             if (!isAnswer(waited.message())) {
                 leader.receive(waited);

@@ -19,14 +19,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What other threads see of the queues while the state is replaced, as by an installed snapshot. */
+/** Tests what other threads see of the queues while the state is replaced, for example by an installed snapshot. */
 class StateWatcherTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
 
     private final NodeStory story = new NodeStory(3);
     private final List<Long> depths = new ArrayList<>();
 
-    /** Looks at the queues whenever it is told anything: that is in the middle of it. */
+    /** Samples the queue depths on every event, that is, in the middle of the replacement. */
     private final class Reader extends SilentEvents {
         @Nullable
         StateWatcher stored;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two clusters that hear of each other: what one of them stores is safe from the other. */
+/** When two clusters come into contact, neither may damage the other's data. */
 @Timeout(180)
 class StrangeClusterStoriesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -24,12 +24,12 @@ class StrangeClusterStoriesTest {
     Path directory;
 
     private static void servesOn(RaftNode node, RaftQueue<String> queue) {
-        await().during(Duration.ofMillis(2_500)) // members of the other cluster call every second
+        await().during(Duration.ofMillis(2_500)) // members of the other cluster make contact every second
                 .until(() -> !node.status().failed());
         assertThat(queue.poll()).isEqualTo("kept");
     }
 
-    /** Each has a node01, as the walk through the manual says. */
+    /** Both clusters have a node01, as in the manual's walkthrough. */
     @Test
     @Tag("slow")
     void aMistypedJoinChangesNothingInEitherCluster() throws Exception {
@@ -45,7 +45,7 @@ class StrangeClusterStoriesTest {
         }
     }
 
-    /** Its member does not know that the place of the first one was given away since. */
+    /** The old cluster's members do not know that node01's address has been reassigned. */
     @Test
     @Tag("slow")
     void aClusterOfThePastThatIsSwitchedOnTakesNothingFromTheOneThatWorks() throws Exception {

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Snapshots of several pieces on their way to a member that lags, and what comes in between. */
+/** Tests multi-chunk snapshot transfers to a lagging member, and failures during them. */
 class TransferStoriesTest {
     private static final int BIG = 400 << 10;
 
@@ -27,7 +27,7 @@ class TransferStoriesTest {
     private final SimulatedMember lagging = story.followers().get(0);
     private int pieces;
 
-    /** The log no longer holds what the lagging member lacks; the bodies take five pieces. */
+    /** Compacts the entries that the lagging member lacks. The bodies fill five chunks. */
     private void fallBehind() {
         long held = lagging.core.log.lastIndex();
         story.nodes.crash(lagging, false);
@@ -48,7 +48,7 @@ class TransferStoriesTest {
         };
     }
 
-    /** Fetches two messages through the lagging member, which does not hear that it was done. */
+    /** Takes two messages through the lagging member, which does not receive the result. */
     private CompletableFuture<Result> takeUnheard() {
         return unheard(new Command.Take(NodeStory.QUEUE, 2));
     }
@@ -67,7 +67,7 @@ class TransferStoriesTest {
         return take;
     }
 
-    /** The log no longer holds the take: it reaches the lagging member in a snapshot, or not at all. */
+    /** Compacts the take out of the log, so that the lagging member can learn of it only from a snapshot. */
     private void snapshotTakesThePlaceOfTheLog() {
         long held = lagging.core.log.lastIndex();
         leader.core.snapshots.take();
@@ -79,7 +79,7 @@ class TransferStoriesTest {
         story.nodes.network.heal();
     }
 
-    /** Between the first piece and the second. */
+    /** Runs the action between the first chunk and the second. */
     private void atTheSecondPiece(Runnable happens) {
         story.network = (to, message) -> {
             if (to == lagging && message instanceof SnapshotChunk && ++pieces == 2) {
@@ -101,9 +101,9 @@ class TransferStoriesTest {
         assertThat(lagging.core.stored.of(NodeStory.QUEUE).depth()).isEqualTo(3);
     }
 
-    /** Of the first two messages. */
+    /** Asserts that the lagging member has the bodies of the first two messages. */
     private void holdsBodies(long queue, long first) {
-        assertThat(pieces).as("pieces of a snapshot").isPositive();
+        assertThat(pieces).as("snapshot chunks").isPositive();
         for (int i = 0; i < 2; i++) {
             byte[] body = lagging.core.log.body(queue, first + i);
             assertThat(body).as("body %d", first + i).isNotNull();
@@ -123,7 +123,7 @@ class TransferStoriesTest {
         holdsBodies(leased.bodyQueue(), leased.firstBody());
     }
 
-    /** Another worker has handled the first message meanwhile: that is nobody's loss. */
+    /** Another worker has handled the first message in the meantime, so nothing is lost. */
     @Test
     void aLeaseThatRanOutMeanwhileBringsWhatIsLeftOfIt() {
         CompletableFuture<Result> lease = unheard(new DeliveryCommand.Lease(NodeStory.QUEUE, 2, 0, 1_000, 7));
@@ -144,7 +144,7 @@ class TransferStoriesTest {
                 .isNotNull();
     }
 
-    /** A caller may come to read what it was handed when a snapshot has taken the place of the log. */
+    /** A caller may read its taken messages only after a snapshot has replaced the log. */
     @Test
     void aTakeThatWasAnsweredBeforeTheSnapshotCameKeepsItsMessages() {
         for (int i = 0; i < 4; i++) {
@@ -167,7 +167,7 @@ class TransferStoriesTest {
         }
     }
 
-    /** Its caller is told the truth, and nobody else is given what cannot be read. */
+    /** The caller is told that the outcome is unknown, and unreadable messages are never delivered. */
     @Test
     void aTakeWhoseMessagesTheLeaderNoLongerHasIsOfUnknownOutcome() {
         CompletableFuture<Result> take = takeUnheard();
@@ -227,7 +227,7 @@ class TransferStoriesTest {
         holdsAll();
     }
 
-    /** Nothing of a transfer that stands still may be reclaimed: it must not stand for ever. */
+    /** A transfer pins its data against reclamation, so a stalled one must time out. */
     @Test
     void aReceiverWhoseDiskStaysFullFillsNobodyElsesDisk() {
         fallBehind();
@@ -245,7 +245,7 @@ class TransferStoriesTest {
         story.within(30, () -> lagging.core.state().appliedIndex() >= applied);
     }
 
-    /** Four entries come while eight may reach the lagging member. */
+    /** In each round four entries are appended and up to eight messages may reach the lagging member. */
     @Test
     void aMemberThatIsFasterThanTheLoadNeedsOneSnapshotOnly() {
         long held = lagging.core.log.lastIndex();
@@ -264,7 +264,7 @@ class TransferStoriesTest {
         story.network = (to, message) -> {
             if (to == lagging && message instanceof SnapshotChunk piece) {
                 transfers.add(piece.transferId());
-                return !sent.add(List.of(piece.transferId(), piece.offset())); // each piece takes a second
+                return !sent.add(List.of(piece.transferId(), piece.offset())); // each chunk takes a second
             }
             return to != lagging || !hasEntries(message) || ++pieces <= 8;
         };

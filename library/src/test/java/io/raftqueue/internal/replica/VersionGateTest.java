@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Commands that a member may not be able to read. Each command names a queue of its own, to tell them apart. */
+/** Tests commands that a member may be unable to decode. Each command uses its own queue name as a label. */
 class VersionGateTest {
     private static final MessageBody BODY = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
 
@@ -100,7 +100,7 @@ class VersionGateTest {
         plain("c", 10_000);
         pass(100);
         assertThat(sent).isEmpty();
-        assertThat(session.gatherNanos(now)).as("the raft thread may sleep").isEqualTo(Long.MAX_VALUE);
+        assertThat(session.gatherNanos(now)).as("the Raft thread may sleep").isEqualTo(Long.MAX_VALUE);
 
         reports(CommandCodec.LEVEL);
         gated("d", 10_000);

@@ -20,7 +20,7 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** A node of 600,000 bytes of heap has room for 1,000 messages that are known by themselves, and for 500 dead letters. */
+/** A node with 600,000 bytes of heap has capacity for 1,000 individually tracked messages and 500 dead letters. */
 class HeapRoomTest {
     private static final MessageBody PLAIN = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
     private static final MessageBody GROUPED =
@@ -50,7 +50,7 @@ class HeapRoomTest {
         assertThat(isRefused(sendDelayed())).isFalse();
     }
 
-    /** Otherwise several large batches at once would each find room. */
+    /** Otherwise several concurrent large batches would each be admitted. */
     @Test
     void whatIsUnderWayCountsAsIfItWereThere() {
         Command half = new SendingCommand.SendEach("q", Collections.nCopies(501, delayed()));
@@ -61,7 +61,7 @@ class HeapRoomTest {
 
         room.applied(growth);
         assertThat(room.refusal(half, growth))
-                .as("until the state was looked at")
+                .as("until the state is sampled again")
                 .isNotNull();
         assertThat(isRefused(half)).isFalse();
     }
@@ -84,7 +84,9 @@ class HeapRoomTest {
         return new SendingCommand.SendEach("q", List.of(new SendingCommand.Sending(message, -1, -1)));
     }
 
-    /** Else workers that reject everything would end all nodes. When some are requeued, work goes on. */
+    /**
+     * Otherwise workers that reject every message would exhaust the heap of all nodes. Requeuing some resumes leasing.
+     */
     @Test
     void dueToDeadLettersNothingIsLeased() {
         apply(new Command.SendAll("q", Collections.nCopies(600, PLAIN)));
@@ -100,7 +102,7 @@ class HeapRoomTest {
         assertThat(isRefused(lease())).isFalse();
     }
 
-    /** There may be a hundred thousand in each queue, and whoever leases may never acknowledge any. */
+    /** Each queue allows a hundred thousand leases, and a worker may never acknowledge any. */
     @Test
     void noMoreAreLeasedThanTheHeapHoldsExceptAgain() {
         for (String queue : List.of("q", "r")) {
@@ -122,11 +124,11 @@ class HeapRoomTest {
         apply(new DeliveryCommand.Lease("q", 2, 0, 0, 7));
         time = 30_000;
         apply(new DeliveryCommand.PassTime("q"));
-        assertThat(isRefused(lease())).as("their leases have ended").isFalse();
+        assertThat(isRefused(lease())).as("their leases have expired").isFalse();
         assertThat(isRefused(new DeliveryCommand.Lease("r", 1, 0, 0, 7))).isTrue();
     }
 
-    /** They cost nothing while they wait. But each becomes a dead letter, and nobody may lease any then. */
+    /** They use no heap while queued, but each becomes a dead letter, and too many dead letters block leasing. */
     @Test
     void messagesThatBecomeDeadLettersWhenTheyExpireDoNotFillTheHeap() {
         apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, 1L)));
@@ -139,7 +141,7 @@ class HeapRoomTest {
         assertThat(state.dead() * 300).as("bytes of dead letters").isLessThan(600_000);
     }
 
-    /** Each is tracked, because the others of its queue do expire. */
+    /** Each one is tracked individually, because the other messages in its queue do expire. */
     @Test
     void messagesThatNeverExpireInAQueueWithATimeToLiveCountToo() {
         apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
@@ -151,7 +153,7 @@ class HeapRoomTest {
         assertThat(isRefused(send)).isTrue();
     }
 
-    /** It removes one message and may add a hundred. */
+    /** The ack removes one message and may add a hundred. */
     @Test
     void anAckThatSendsManyDelayedMessagesIsRefusedToo() {
         apply(new SendingCommand.SendEach("q", Collections.nCopies(1_001, delayed())));

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Reads that wait for what was acknowledged before them. */
+/** Tests reads that wait for all previously acknowledged writes. */
 class LinearizableReadsTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
@@ -76,7 +76,7 @@ class LinearizableReadsTest {
                         .isInstanceOf(NoLeaderException.class)
                         .hasMessageContaining("within 1s"));
         assertThat(cancelled).containsExactlyElementsOf(asked);
-        reads.answered(1, 10, 10); // nobody waits any more
+        reads.answered(1, 10, 10); // a late response with no waiting reads
     }
 
     @Test

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** What a call is told that nobody answers in its time, and how many may wait. */
+/** Tests how calls fail at their deadline, and the limits on waiting calls. */
 class OpenCallsTest {
     private static final long DEADLINE = 1_000_000_000L;
 
@@ -72,7 +72,7 @@ class OpenCallsTest {
         assertThat(late).containsExactly((String) null);
     }
 
-    /** Whose call is dropped never hears that it may have been applied. */
+    /** A call that is dropped must never be reported as possibly applied. */
     @Test
     void aCallWhoseTimeEndsJustWhenItBeginsGoesOnOrIsSurelyNotApplied() {
         var begins = new AtomicBoolean();
@@ -136,6 +136,6 @@ class OpenCallsTest {
         OpenCall<String> third = entered(large(half));
         assertThat(calls.enter(large(half))).isFalse();
         assertThat(third.begin() && third.requeue()).isTrue();
-        assertThat(calls.enter(large(half))).as("it waits again").isFalse();
+        assertThat(calls.enter(large(half))).as("it is queued again").isFalse();
     }
 }

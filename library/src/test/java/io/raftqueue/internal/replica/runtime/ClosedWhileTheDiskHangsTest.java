@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When {@code close} has returned, the node has ended for its program, though its disk still hangs. */
+/** Once {@code close} returns, the application sees the node as stopped, even if its disk still hangs. */
 @Timeout(60)
 class ClosedWhileTheDiskHangsTest {
     private static final Duration PATIENCE = Duration.ofMillis(50);
@@ -53,7 +53,7 @@ class ClosedWhileTheDiskHangsTest {
                         .noneMatch(thread -> thread.getName().startsWith("raftqueue-close-hanging")));
     }
 
-    /** A backup waits for such a snapshot. */
+    /** A backup waits for such a snapshot without a deadline. */
     @Test
     void aCallWithoutADeadlineEnds() {
         CompletableFuture<Void> snapshot = replica.snapshot();
@@ -75,7 +75,7 @@ class ClosedWhileTheDiskHangsTest {
         assertThat(call.begin()).isFalse();
     }
 
-    /** Else the program goes on with what only a leader may do, beside the next leader. */
+    /** Otherwise the application would continue leader-only work alongside the next leader. */
     @Test
     void aRoleListenerHearsThatItNoLongerLeads() {
         List<Role> roles = new CopyOnWriteArrayList<>();

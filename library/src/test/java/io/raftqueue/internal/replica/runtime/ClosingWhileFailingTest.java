@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Closing and failing both end the calls of a node. When they meet, each call ends, and is told so once. */
+/** Closing and failing both complete a node's calls. When they race, each call must complete exactly once. */
 @Timeout(180)
 class ClosingWhileFailingTest {
     private static final int CALLS = 50_000;
@@ -43,7 +43,7 @@ class ClosingWhileFailingTest {
     private final AtomicInteger failures = new AtomicInteger();
     private final AtomicInteger late = new AtomicInteger();
 
-    /** One of three members, the others of which are nowhere: whatever is asked of it waits. */
+    /** Starts one of three members without its peers, so that every call waits. */
     private RunningReplica alone() {
         String address = ReplicasFixture.freeAddresses(1).get(0);
         return ReplicasFixture.start(
@@ -149,7 +149,7 @@ class ClosingWhileFailingTest {
                 });
     }
 
-    /** Whoever calls just then must not take it for a node that somebody closed. */
+    /** A concurrent caller must see a failure, not a closed node. */
     @Test
     void aCallAtTheMomentOfTheFailureIsToldOfTheFailure() {
         Set<Class<?>> heard = ConcurrentHashMap.newKeySet();
@@ -176,7 +176,7 @@ class ClosingWhileFailingTest {
         assertThat(heard).containsExactly(NodeFailedException.class);
     }
 
-    /** A program may try again and again, and other nodes of its JVM need the heap. */
+    /** An application may retry indefinitely, and other nodes in the JVM need the heap. */
     @Test
     void whoCallsAnEndedNodeForLongHearsWhyAndTakesNoHeap() {
         String address = ReplicasFixture.freeAddresses(1).get(0);
@@ -199,7 +199,7 @@ class ClosingWhileFailingTest {
         return last.handle((done, why) -> why).join();
     }
 
-    /** The leader goes on with it. */
+    /** The leader may still carry out the change. */
     @Test
     void aChangeOfMembersThatWasSentToTheLeaderIsNotCalledNotApplied() {
         try (var cluster = new ReplicasFixture(directory, 3)) {
@@ -210,7 +210,7 @@ class ClosingWhileFailingTest {
                     "node04", ReplicasFixture.freeAddresses(1).get(0), ReplicasFixture.in(Duration.ofMinutes(1)));
             CompletableFuture.runAsync(
                             () -> {}, CoreProbe.environment(asked.core).raftThread()::accept)
-                    .join(); // it was sent
+                    .join(); // the request has been sent
             cluster.kill(follower);
             assertThatThrownBy(join::join).hasCauseInstanceOf(OutcomeUnknownException.class);
         }

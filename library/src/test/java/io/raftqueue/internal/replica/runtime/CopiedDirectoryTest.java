@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member's directory is copied, and both run. */
+/** A member's data directory is copied, and a node runs on each copy. */
 @Timeout(180)
 class CopiedDirectoryTest {
     @TempDir

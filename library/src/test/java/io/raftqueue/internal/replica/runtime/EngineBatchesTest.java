@@ -30,14 +30,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever numbers a batch for {@code setAsync} has: its messages are stored, and the node goes on. */
+/** Whatever epoch and serial a {@code setAsync} batch has, its messages are stored and the node keeps running. */
 @Timeout(60)
 class EngineBatchesTest {
     private RaftNode node;
     private RaftQueue<String> queue;
     private RaftHandle handle;
 
-    /** The node's own batch. A program can read the numbers of the node's session here. */
+    /** The node's own latest batch, from which an application can read the session's epoch and serial. */
     private CommandBatch newest;
 
     @TempDir

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever a program does with a {@code RaftHandle}, in its callbacks too: each call ends, and the node is not held up. */
+/**
+ * However an application uses a {@code RaftHandle}, even from callbacks, every call completes and the node is not
+ * blocked.
+ */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class EngineCallbacksTest {
     private static final Duration USUAL = Duration.ofSeconds(10);
@@ -95,7 +98,7 @@ class EngineCallbacksTest {
     @Test
     void aCallbackMayCallAgainAndCloseTheNode() throws InterruptedException {
         start(USUAL, 0);
-        onRaftThread(disk::join); // so that the callback is there before the answer
+        onRaftThread(disk::join); // so that the callback is registered before the result arrives
         CompletableFuture<Void> closed = set().thenRun(() -> {
             set().join();
             node.close();
@@ -117,7 +120,7 @@ class EngineCallbacksTest {
         assertThatThrownBy(call::join).hasCauseInstanceOf(NoLeaderException.class);
         disk.complete(null);
         node.awaitReady(USUAL);
-        assertThat(node.queues()).as("it was told: not applied").isEmpty();
+        assertThat(node.queues()).as("the call was reported as not applied").isEmpty();
     }
 
     @Test
@@ -157,7 +160,7 @@ class EngineCallbacksTest {
         assertThat(node.status().failed()).isFalse();
     }
 
-    /** A candidate is a follower to jgroups-raft. */
+    /** jgroups-raft reports a candidate as a follower. */
     @Test
     void aRoleListenerHearsOnlyChangesAndInOrder() throws InterruptedException {
         start(USUAL, 0);
@@ -170,7 +173,7 @@ class EngineCallbacksTest {
         assertThat(roles).containsExactly(Role.Follower, Role.Leader);
     }
 
-    /** Else the program would go on with what only a leader may do. */
+    /** Otherwise the application would continue leader-only work. */
     @Test
     void aRoleListenerHearsThatAFailedNodeNoLongerLeads() throws InterruptedException {
         start(USUAL, 0);
@@ -182,7 +185,7 @@ class EngineCallbacksTest {
         soon.until(() -> roles.contains(Role.Follower));
     }
 
-    /** That is how a program for jgroups-raft ends. */
+    /** This is how a jgroups-raft application shuts down. */
     @Test
     void closingTheChannelStopsTheNodeAndEndsItsCalls() throws InterruptedException {
         start(USUAL, 0);

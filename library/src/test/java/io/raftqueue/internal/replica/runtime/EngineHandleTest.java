@@ -31,7 +31,7 @@ import org.jgroups.raft.RaftHandle;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What someone sees and can do who knows jgroups-raft's {@code RaftHandle}. */
+/** Tests the node as seen through jgroups-raft's {@code RaftHandle}. */
 class EngineHandleTest {
     @TempDir
     Path directory;

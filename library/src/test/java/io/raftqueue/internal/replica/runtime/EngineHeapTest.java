@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A loop of {@code setAsync} is refused before the heap is full, as one of {@code sendAsync} is. So it has to be counted. */
+/**
+ * A {@code setAsync} loop must be rejected before the heap fills, like a {@code sendAsync} loop, so its batches are
+ * counted.
+ */
 @Timeout(60)
 class EngineHeapTest {
     private static final int BYTES = 500_000;

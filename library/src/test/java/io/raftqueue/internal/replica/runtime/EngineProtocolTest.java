@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code handle.raft()} inherits from jgroups-raft does no harm, and shows nothing false. */
+/** The methods that {@code handle.raft()} inherits from jgroups-raft are harmless and report accurate values. */
 @Timeout(60)
 class EngineProtocolTest {
     private static final String ID = "protocol";
@@ -101,6 +101,6 @@ class EngineProtocolTest {
                 .isEqualTo(handle.commitIndex())
                 .isEqualTo(replica.stack.log.lastIndex()));
         replica.close();
-        assertThat(handle.leader()).as("leader after its end").isNull();
+        assertThat(handle.leader()).as("leader after close").isNull();
     }
 }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What calls under way live through when nodes stop, fail and are closed. */
+/** Tests in-flight calls when nodes crash, fail or are closed. */
 @Timeout(180)
 @Tag("slow")
 class FailoverStoriesTest {
@@ -76,7 +76,7 @@ class FailoverStoriesTest {
         }
     }
 
-    /** Whichever member met it in the log would stop. */
+    /** An invalid name in the log would stop every member that applied it. */
     @Test
     void aNameThatNoQueueMayHaveDoesNotReachTheLog() {
         try (var cluster = new ReplicasFixture(directory, 1)) {
@@ -179,9 +179,9 @@ class FailoverStoriesTest {
             assertThat(failures(sends)).isEmpty();
             long closed = System.nanoTime();
             cluster.send(other, "after").join();
-            // Some 100 ms on a machine that does nothing else.
+            // About 100 ms on an idle machine.
             assertThat(Duration.ofNanos(System.nanoTime() - closed)).isLessThan(Duration.ofSeconds(9));
-            // One election: it begins no earlier term than the second in which its winner started.
+            // One election, whose term is at least the second in which the winner started.
             assertThat(cluster.replica(other).status().term()).isBetween(term + 1, term + 3);
             assertThat(cluster.depth(other)).isEqualTo(502);
         }
@@ -208,7 +208,7 @@ class FailoverStoriesTest {
             RunningReplica replica = cluster.replica(1);
             cluster.send(1, "a").join();
             cluster.close(1);
-            replica.close(); // again: nothing
+            replica.close(); // a second close is a no-op
             assertThatThrownBy(() -> replica.submit(
                                     new Command.Purge(ReplicasFixture.QUEUE), ReplicasFixture.in(Duration.ofSeconds(1)))
                             .join())
@@ -220,7 +220,7 @@ class FailoverStoriesTest {
         }
     }
 
-    /** Of the library and of JGroups, without the numbers that make names unique. */
+    /** Returns the names of the library's and JGroups' live threads. */
     private static Set<String> threads() {
         Set<String> names = new TreeSet<>();
         for (Thread thread : Thread.getAllStackTraces().keySet()) {
@@ -246,7 +246,7 @@ class FailoverStoriesTest {
             int other = cluster.follower();
             cluster.send(other, "before").join();
             RunningReplica failing = cluster.replica(leader);
-            failing.stack.log.close(); // from now on each write is refused
+            failing.stack.log.close(); // every write fails from now on
 
             List<CompletableFuture<Result>> calls = new ArrayList<>();
             for (int i = 0; i < 50; i++) {
@@ -269,7 +269,7 @@ class FailoverStoriesTest {
         }
     }
 
-    /** For want of memory, or of a thread: whoever is told may fail, and the node has nothing to do with it. */
+    /** A callback may fail for lack of memory or threads, which must not affect the node. */
     @Test
     void aNodeOutlivesThoseWhomItTells() {
         try (var cluster = new ReplicasFixture(directory, 1)) {
@@ -295,7 +295,7 @@ class FailoverStoriesTest {
         }
     }
 
-    /** Else it would call fsync no more, and that would show only when the others need its copy. */
+    /** Otherwise it would silently stop calling fsync, which would show only when the others need its replica. */
     @Test
     void aNodeWhoseThreadForFsyncLacksMemoryStops() {
         try (var cluster = new ReplicasFixture(directory, 1)) {
@@ -308,7 +308,7 @@ class FailoverStoriesTest {
         }
     }
 
-    /** Else no call would end at its deadline any more. */
+    /** Otherwise calls would no longer time out. */
     @Test
     void aNodeWhoseThreadForDeadlinesLacksMemoryStops() {
         try (var cluster = new ReplicasFixture(directory, 1)) {

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A peer that speaks the protocol, knows every name and number that can be asked for, and means harm. */
+/** Fuzzes a cluster as a malicious peer that speaks the protocol and knows every discoverable name and ID. */
 @Timeout(180)
 class HostilePeerTest {
     private static final int MESSAGES = Integer.getInteger("hostile.messages", 20_000);
@@ -126,7 +126,7 @@ class HostilePeerTest {
                         CoreProbe.environment(replicas.replica(i).core).self().incarnation());
                 replicas.send(i, "before").join();
             }
-            // Nobody can speak in the name of a member that is heard.
+            // A member that is in contact cannot be impersonated.
             await().until(() -> IntStream.rangeClosed(1, 3)
                     .allMatch(
                             i -> replicas.replica(i).status().members().stream().allMatch(MemberStatus::reachable)));
@@ -148,7 +148,7 @@ class HostilePeerTest {
                                         cluster, from, "ghost", "localhost:1", target, message(from, target))));
                     }
                 } catch (IOException refused) {
-                    // It sent what no member sends.
+                    // The node closed the connection after an invalid message.
                 }
             }
             for (int i = 1; i <= 3; i++) {

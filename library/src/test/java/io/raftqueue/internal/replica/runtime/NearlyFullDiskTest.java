@@ -22,7 +22,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever sends is refused while the disk is nearly full, and the rest goes on. */
+/** While the disk is nearly full, every command that sends is rejected and all others still work. */
 class NearlyFullDiskTest {
     private static final long DEADLINE = Duration.ofSeconds(20).toNanos();
 
@@ -73,7 +73,7 @@ class NearlyFullDiskTest {
                     .asString()
                     .contains("while the leader or a majority has too little"));
             NodeStatus status = replica.status();
-            assertThat(status.ready()).as("receives go on").isTrue();
+            assertThat(status.ready()).as("receives still work").isTrue();
             assertThat(status.sendsRefused()).isEqualTo("nearly full disks: node01");
             assertThat(status.figures()).containsEntry(NodeFigure.SENDS_REFUSED.key(), 1.0);
         }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What strangers can do at a member's Raft port: nothing. */
+/** Peers that are not members cannot harm a node through its Raft port. */
 @Timeout(180)
 class PeerPortTest {
     @TempDir
@@ -137,7 +137,7 @@ class PeerPortTest {
         }
     }
 
-    /** What is said back quotes them, and must fit into a message too. */
+    /** Responses quote these values and must still fit in a message. */
     @Test
     void namesAndAddressesWithoutEndHarmNobody() throws IOException {
         String longest = "x".repeat(65_535);
@@ -176,7 +176,7 @@ class PeerPortTest {
         }
     }
 
-    /** They learn the names of all who matter by asking, and may claim to be any of them. */
+    /** Any peer can discover the members' identities and claim to be one of them. */
     @Test
     void noMessageOfAStrangerEndsTheTerms() throws IOException {
         try (var cluster = new ReplicasFixture(directory, 3)) {
@@ -232,7 +232,8 @@ class PeerPortTest {
             }
             cluster.send(1, "goes on").join();
             long links = Thread.getAllStackTraces().keySet().stream()
-                    .filter(t -> t.getName().startsWith("raftqueue-to-127.0.0.1:")) // not those of other tests
+                    .filter(t ->
+                            t.getName().startsWith("raftqueue-to-127.0.0.1:")) // excludes the threads of other tests
                     .count();
             assertThat(links).isLessThanOrEqualTo(PeerConnections.MAX_LINKS);
         }

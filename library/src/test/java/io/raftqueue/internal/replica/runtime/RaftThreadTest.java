@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A thread that stands in for the raft thread must not be told from it. */
+/** A reader thread that runs a batch inline must be indistinguishable from the Raft thread. */
 @Timeout(120)
 class RaftThreadTest implements BatchProcessor {
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -81,7 +81,7 @@ class RaftThreadTest implements BatchProcessor {
         inside.decrementAndGet();
     }
 
-    /** Tries until the raft thread sleeps. */
+    /** Runs the task inline on the calling thread, retrying until the Raft thread is idle. */
     private void asStandIn(Runnable task) {
         Thread caller = Thread.currentThread();
         var ran = new AtomicBoolean();
@@ -146,7 +146,10 @@ class RaftThreadTest implements BatchProcessor {
         assertThat(batches).hasValue(before.get());
     }
 
-    /** Else a member would miss its leader, whose heartbeats wait in the connection that the stand-in did not read. */
+    /**
+     * Otherwise a member would time out its leader, whose heartbeats wait in the connection that the thread did not
+     * read.
+     */
     @Test
     void afterASlowBatchAStandInMayReadBeforeTimeoutsAreChecked() {
         var endedAt = new AtomicLong();
@@ -161,7 +164,7 @@ class RaftThreadTest implements BatchProcessor {
         assertThat(Duration.ofNanos(tickTimes.element() - endedAt.get())).isGreaterThanOrEqualTo(Duration.ofMillis(10));
     }
 
-    /** A task waits for the disk too, as for a vote. Meanwhile the heartbeats of the leader queue up. */
+    /** A task can block on the disk too, for example to persist a vote, while the leader's heartbeats queue up. */
     @Test
     void whatCameDuringASlowTaskRunsBeforeTimeoutsAreChecked() {
         var ticksBetween = new CompletableFuture<Integer>();
@@ -176,7 +179,7 @@ class RaftThreadTest implements BatchProcessor {
         assertThat(ticksBetween.join()).isZero();
     }
 
-    /** Whoever stops it closes the log next. */
+    /** The caller of {@code stop} closes the log next. */
     @Test
     void stopWaitsForAStandIn() throws InterruptedException {
         var stopper = new Thread(raft::stop);

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** When a member counts as lost, which starts an election at once if it leads. */
+/** Tests when a peer counts as lost, which triggers an immediate election if it is the leader. */
 @Timeout(60)
 class ReplicaNetworkTest implements BatchProcessor {
     private static final long PROCESS = 77;
@@ -29,7 +29,7 @@ class ReplicaNetworkTest implements BatchProcessor {
     private final ReplicaFacade core = new ReplicaFacade(new LoneCore().environment(new Begin.Join("app1:3001")));
     private final RaftThread raft = new RaftThread(failure -> {});
 
-    /** As when a plain connection gives way to one with TLS. */
+    /** This happens when a plaintext connection is replaced by a TLS connection. */
     @Test
     void aLeaderIsNotLostWhileItHasAConnectionOnWhichItHasOnlyGreeted() throws IOException {
         var network = new ReplicaNetwork(raft, new HostPort("localhost", FreePorts.one()), null, null);

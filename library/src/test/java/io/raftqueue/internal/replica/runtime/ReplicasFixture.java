@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** A fixed membership of replicas in this JVM, without the node room above them: sockets, disks and threads are real. */
+/** A static cluster of replicas in this JVM, without the node layer above them. Sockets, disks and threads are real. */
 public final class ReplicasFixture implements AutoCloseable {
     public static final String QUEUE = "orders";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -64,7 +64,7 @@ public final class ReplicasFixture implements AutoCloseable {
         return replica;
     }
 
-    /** One outside of this membership: whoever starts it closes it. */
+    /** Starts a replica outside this cluster. The caller must close it. */
     public static RunningReplica start(
             String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners) {
         return new RunningReplica(new NodeOptions(
@@ -107,7 +107,7 @@ public final class ReplicasFixture implements AutoCloseable {
         return send(i, text, Duration.ofSeconds(10));
     }
 
-    /** What the messages said. */
+    /** Takes messages and returns their payloads. */
     List<String> take(int i, int most) {
         Result result =
                 replica(i).submit(new Command.Take(QUEUE, most), in(PATIENCE)).join();
@@ -121,7 +121,7 @@ public final class ReplicasFixture implements AutoCloseable {
         return texts;
     }
 
-    /** As true for the whole cluster. */
+    /** Returns the queue depth, read linearizably. */
     long depth(int i) {
         replica(i).readBarrier(in(PATIENCE)).join();
         QueueFigures figures = replica(i).figures(QUEUE);
@@ -138,12 +138,12 @@ public final class ReplicasFixture implements AutoCloseable {
         running.remove(i);
     }
 
-    /** The one that leads, and that a majority of those running agrees on. */
+    /** Waits for a leader that a majority of the running replicas agrees on, and returns its number. */
     public int awaitLeader() {
         return await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).until(this::leader, i -> i > 0);
     }
 
-    /** A running one that does not lead. */
+    /** Returns the number of a running follower. */
     public int follower() {
         int leader = awaitLeader();
         return running.keySet().stream().filter(i -> i != leader).findFirst().orElseThrow();
@@ -162,7 +162,7 @@ public final class ReplicasFixture implements AutoCloseable {
         return 0;
     }
 
-    /** In good order but for the last of several: it would wait for others to hand over to. */
+    /** Closes the replicas gracefully, except the last of several, which would wait to transfer leadership. */
     @Override
     public void close() {
         for (int i : List.copyOf(running.keySet())) {

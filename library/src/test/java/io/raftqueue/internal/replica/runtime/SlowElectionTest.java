@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The time that a lone node takes for its election counts once. */
+/** The time that a single node spends on its election counts only once toward delays. */
 @Timeout(120)
 class SlowElectionTest {
     private static final Duration PAUSE = Duration.ofMillis(1_500);
     private static final Duration DELAY = Duration.ofSeconds(5);
 
-    /** Holds the raft thread where a cold JVM loads classes: after the win, before the first entry. */
+    /** Blocks the Raft thread where a cold JVM loads classes: after the election and before the first entry. */
     private static final NodeListener SLOW = new NodeListener() {
         @Override
         public void leaderChanged(@Nullable String leaderId, long term) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The calendar makes up for the time in which a leader stood still. That time is not taken from later messages. */
+/** The cluster wall clock catches up after a leader's stall. That time must not count against later messages. */
 @Timeout(120)
 class StalledLeaderTest {
     private static final Duration STALL = Duration.ofSeconds(5);
@@ -53,7 +53,7 @@ class StalledLeaderTest {
             var send = new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending));
             var disk = new CompletableFuture<Void>();
             var sent = new CompletableFuture<CompletableFuture<?>>();
-            // From the raft thread, so that the stall and the send are tasks of one batch.
+            // Submit from the Raft thread, so that the stall and the send are tasks of one batch.
             CoreProbe.environment(replica.core).raftThread().accept(() -> {
                 CoreProbe.environment(replica.core).raftThread().accept(disk::join);
                 sent.complete(way.apply(replica, send));

@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A program whose main method ends, by an exception for one, ends though it closed no node. */
+/** The JVM exits when the main method ends, for example with an exception, even if a node was not closed. */
 class ThreadsOfANodeTest {
     private static Set<Thread> keepingTheJvmAlive() {
         Set<Thread> threads = new HashSet<>(Thread.getAllStackTraces().keySet());

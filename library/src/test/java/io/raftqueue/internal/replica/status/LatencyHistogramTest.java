@@ -10,7 +10,7 @@ class LatencyHistogramTest {
     private static final long SECOND = 1_000_000_000;
 
     private final LatencyHistogram histogram = new LatencyHistogram();
-    private long now = Long.MAX_VALUE - SECOND; // as a clock that begins anywhere
+    private long now = Long.MAX_VALUE - SECOND; // nanoTime has an arbitrary origin
 
     @Test
     void sharesOfWhatWasRecordedAreTrueWithinAnEighth() {
