@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A power cut loses unsynced writes. The first clock record, and any record that corrects it, must survive one. */
+/** A power cut loses unsynced writes. The first clock checkpoint, and any that corrects it, must survive one. */
 class CalendarPowerCutTest {
     private static void send(NodeStory story, long delayMillis, long lifeMillis) {
         var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), delayMillis, lifeMillis);
@@ -51,7 +51,8 @@ class CalendarPowerCutTest {
     void clocksThatWereSetBeforeAPowerCutEndNothingEarly(int voters) {
         NodeStory story = new NodeStory(voters);
         story.passes(2);
-        story.nodes.members.forEach(member -> member.core.wallClock.close()); // leaves an older clock record on disk
+        story.nodes.members.forEach(
+                member -> member.core.wallClock.close()); // leaves an older clock checkpoint on disk
         story.nodes.members.forEach(member -> member.wallError = 3_600_000);
         story.passes(2);
         send(story, -1, 600_000);

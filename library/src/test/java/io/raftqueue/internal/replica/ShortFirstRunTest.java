@@ -7,7 +7,7 @@ import io.raftqueue.internal.log.ClockNote;
 import org.junit.jupiter.api.Test;
 
 /**
- * An application may start a node, send a delayed message and exit between two ticks. Without a clock record, the
+ * An application may start a node, send a delayed message and exit between two ticks. Without a clock checkpoint, the
  * downtime would not count toward the delay.
  */
 class ShortFirstRunTest {

@@ -167,16 +167,16 @@ final class SimulatedNodes {
         return m;
     }
 
-    void log(Supplier<String> what) {
+    void log(Supplier<String> line) {
         if (tracing) {
-            trace.add(now / MILLI + " " + what.get());
+            trace.add(now / MILLI + " " + line.get());
         }
     }
 
-    void wrong(String what) {
+    void wrong(String violation) {
         if (verdicts.size() < 10) {
-            verdicts.add(what);
-            log(() -> "WRONG: " + what);
+            verdicts.add(violation);
+            log(() -> "WRONG: " + violation);
         }
     }
 
@@ -277,9 +277,9 @@ final class SimulatedNodes {
 
     // Runs an action of a member, and crashes the member if the power fails during it.
 
-    void run(SimulatedMember m, Runnable what) {
+    void run(SimulatedMember m, Runnable action) {
         try {
-            what.run();
+            action.run();
             if (m.up) {
                 Throwable failure = m.core.log.failure(); // possibly from a background task whose result is never read
                 if (failure != null) {
