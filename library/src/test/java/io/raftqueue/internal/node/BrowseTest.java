@@ -27,7 +27,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a look at a queue shows while others send and take. */
+/** Tests browsing concurrently with sends and takes. */
 class BrowseTest {
     private static final int WAITING = 300;
     private static final int LOOKS = 2_000;
@@ -41,7 +41,9 @@ class BrowseTest {
         lone.close();
     }
 
-    /** Others send and take so many at a time. They send first: there are always as many as at the start. */
+    /**
+     * Sends and takes in batches in the background. Sends come first, so the depth never drops below its initial value.
+     */
     private CompletableFuture<Void> sendAndTake(int atATime) {
         for (int i = 0; i < WAITING; i++) {
             queue.send("m");
@@ -56,7 +58,7 @@ class BrowseTest {
                 task -> new Thread(task, "others").start());
     }
 
-    /** While a slow reader has the first message, the others are taken and put back, and get a new place in the log. */
+    /** Takes and returns messages, which moves them in the log, while a slow reader holds the first one. */
     private void moveMessages() {
         queue.pollAsync(5, Duration.ZERO).join().putBack().join();
         lone.replica.forgetOldBodies();
@@ -147,7 +149,7 @@ class BrowseTest {
                 .hasMessageContaining("message 2");
     }
 
-    /** Or "while (!queue.isEmpty()) queue.drainTo(...)" ends too early. */
+    /** Otherwise "while (!queue.isEmpty()) queue.drainTo(...)" would end too early. */
     @Test
     void aQueueIsNotEmptyWhileADrainPutsMessagesBack() {
         RaftQueue<Order> orders = lone.node.queue("orders", Order.class);
@@ -176,7 +178,7 @@ class BrowseTest {
 
     @Test
     void aLookAtManyShowsOneMoment() {
-        CompletableFuture<Void> others = sendAndTake(WAITING); // more than a look that goes on later has seen
+        CompletableFuture<Void> others = sendAndTake(WAITING); // more than one page
         for (int i = 0; i < LOOKS / 10; i++) {
             List<Long> ids = queue.browse(WAITING).stream().map(Message::id).toList();
             assertThat(ids).as("look %d", i).hasSize(WAITING);

@@ -19,7 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of callers and their messages when a handle or the node is closed, or the node fails. */
+/** Tests callers and their messages when a handle or the node is closed, or the node fails. */
 class CallersAtClosingTest extends CallersOfOneNode {
     @Test
     void closingLetsTakesUnderWayComeHome() throws Exception {
@@ -152,7 +152,9 @@ class CallersAtClosingTest extends CallersOfOneNode {
                 .hasMessageContaining("Input/output error");
     }
 
-    /** Another release wrote its data, say: its own thread finds that out while this one still puts the node together. */
+    /**
+     * The Raft thread can fail, for example on data from another release, while the node is still being constructed.
+     */
     @Test
     void aFailureInTheFirstMomentIsToldToo() {
         var told = new CompletableFuture<Throwable>();
@@ -188,7 +190,7 @@ class CallersAtClosingTest extends CallersOfOneNode {
         assertThat(replica.takes).hasValue(0);
     }
 
-    /** They keep all threads busy, and others must be added still. */
+    /** The callbacks occupy all threads, so the pool must still be able to grow. */
     @Test
     void whatHangsOnFuturesMayWaitForEachOtherWhileTheNodeCloses() throws Exception {
         int many = 4 * Runtime.getRuntime().availableProcessors() + 4;

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three nodes over a simulated cluster that reclaims what was taken within moments. Their callers handle messages slowly,
- * give up, cancel and are closed upon: whatever was handed to nobody comes out elsewhere, once.
+ * Runs three nodes on a simulated cluster that quickly reclaims taken messages. Callers are slow, time out, cancel, or
+ * have their node closed. Every undelivered message must be delivered elsewhere exactly once.
  */
 class CallersOfAClusterTest {
     private static final int MESSAGES = 600;
@@ -68,7 +68,7 @@ class CallersOfAClusterTest {
             if (random.nextBoolean()) {
                 TimeUnit.MILLISECONDS.sleep(random.nextInt(200));
             }
-            first.close(); // in the middle of it
+            first.close(); // with calls in flight
             for (CompletableFuture<?> call : calls) {
                 call.handle((done, failure) -> null).join();
             }
@@ -87,7 +87,7 @@ class CallersOfAClusterTest {
         return node.queue("orders", PayloadCodec.string());
     }
 
-    /** A handler that blocks, one that is quick, or a caller who gives up, at once or a little later. */
+    /** Starts a call with a blocking or a fast handler, or one that is cancelled immediately or shortly afterwards. */
     private CompletableFuture<?> call(RaftQueue<String> queue, Random random) {
         CompletableFuture<String> message =
                 random.nextBoolean() ? queue.pollAsync() : queue.pollAsync(Duration.ofMillis(random.nextInt(300)));

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 
-/** For stories of callers: a node of its own for each, and its queue {@code orders}. */
+/** Base class that gives each test its own node and the queue {@code orders}. */
 abstract class CallersOfOneNode {
     final LoneNode lone = new LoneNode();
     final LoneReplica replica = lone.replica;
@@ -16,7 +16,7 @@ abstract class CallersOfOneNode {
         lone.close();
     }
 
-    /** A caller that waits as long as it takes. */
+    /** Starts a poll that waits longer than any test runs. */
     CompletableFuture<String> waiting() {
         return queue.pollAsync(Duration.ofHours(1));
     }

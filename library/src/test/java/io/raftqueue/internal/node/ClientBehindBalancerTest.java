@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client that knows one address only, where a proxy answers by itself, loses answers, or chooses the node. */
+/** Tests a client whose only address is a proxy that generates responses, drops them, or chooses the node. */
 @Timeout(60)
 class ClientBehindBalancerTest {
     private static final Duration SOON = Duration.ofMillis(300);
 
-    /** The end of the headers, the version, and the kind of a request that waits for messages. */
+    /** The end of the headers, the version, and the type of a request that waits for messages. */
     private static final String AWAIT = "\r\n\r\n\1\6";
 
     private final LoneNode lone = new LoneNode();
@@ -62,7 +62,7 @@ class ClientBehindBalancerTest {
         return lone.queue().browse(1_000).stream().map(Message::payload).toList();
     }
 
-    /** As Envoy does, when its connection to the node ends before the answer. */
+    /** Envoy responds like this when its connection to the node closes before the response. */
     @Test
     void a503OfAProxyLeavesOpenWhatWasApplied() {
         balancer.rule = (connection, request) -> {
@@ -92,7 +92,7 @@ class ClientBehindBalancerTest {
         assertThat(stored()).containsExactly("a");
     }
 
-    /** A balancer passed the request to a second node, which has no leader, after the first one had applied it. */
+    /** A load balancer retried the request on a second, leaderless node after the first node had applied it. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aWrongRefusalLosesNoLaterMessage(boolean firstCallerLeaves) {
@@ -116,7 +116,10 @@ class ClientBehindBalancerTest {
         assertThat(stored()).containsExactly("a", "b");
     }
 
-    /** After such a wrong refusal of two calls, the second caller leaves. A new one comes when the first was refused alone. */
+    /**
+     * After two calls are falsely rejected, the second caller times out. A new call arrives when the first is rejected
+     * again.
+     */
     @Test
     void aPlaceThatACallerLeftIsNotGivenToAnother() {
         var second = new CompletableFuture<CompletableFuture<Long>>();
@@ -126,7 +129,7 @@ class ClientBehindBalancerTest {
             switch (requests.incrementAndGet()) {
                 case 1 -> {
                     begun.complete(null);
-                    var unused = second.join(); // so both travel in the next request
+                    var unused = second.join(); // so that both go into the next request
                     return pass(connection, request);
                 }
                 case 2 -> {
@@ -149,7 +152,7 @@ class ClientBehindBalancerTest {
         assertThat(stored()).contains("c");
     }
 
-    /** The cluster knows a session from its first request on, and refuses one that begins with the second. */
+    /** The cluster creates a session on its first request, and rejects a session that starts with the second. */
     @Test
     void aClientWhoseFirstRequestWasRefusedRepeatsItsSecond() {
         balancer.rule = (connection, request) -> Balancer.own(401);
@@ -202,7 +205,7 @@ class ClientBehindBalancerTest {
         assertThatThrownBy(large::join).hasCauseInstanceOf(MessageTooLargeException.class);
     }
 
-    /** A service of Kubernetes chooses the node for each connection, and ends none when that node is no longer ready. */
+    /** A Kubernetes service picks a node per connection, and keeps connections open when that node becomes unready. */
     @Test
     void aConnectionToANodeWithoutLeaderIsLeft() {
         try (var cutOff = new LoneNode();
@@ -226,7 +229,7 @@ class ClientBehindBalancerTest {
         }
     }
 
-    /** A service is often stopped by an interrupt. */
+    /** Services are often stopped by an interrupt. */
     @Test
     void aThreadThatWasInterruptedFinishesWhatWasSentWhenItCloses() {
         Thread closer = Thread.currentThread();
@@ -254,7 +257,7 @@ class ClientBehindBalancerTest {
         CompletableFuture<Long> next = taken.putBack().thenApply(back -> queue.send("b"));
         lone.replica.release();
 
-        await().until(next::isDone); // not by join(), which may run the callback itself
+        await().until(next::isDone); // avoids join(), which may run the callback on this thread
         assertThat(next).isCompletedWithValue(2L);
     }
 
@@ -271,7 +274,7 @@ class ClientBehindBalancerTest {
         assertThat(queue.size()).isZero();
         CompletableFuture<String> message = queue.pollAsync(Duration.ofHours(1));
         await().until(() -> requests.get() > 0);
-        await().during(SOON).until(() -> !message.isDone()); // a look that began with the wait has found nothing
+        await().during(SOON).until(() -> !message.isDone()); // the check at the start of the wait found nothing
         lone.queue().send("a");
 
         assertThat(message).succeedsWithin(Duration.ofSeconds(20)).isEqualTo("a");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client of three nodes whose network loses each tenth answer, while nodes die and come back. */
+/** Tests a client of three nodes that crash and restart, on a network that drops every tenth response. */
 @Timeout(180)
 @Tag("campaign")
 class ClientThroughTroubleTest {

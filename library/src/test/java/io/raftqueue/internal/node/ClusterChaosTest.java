@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Senders and takers on every node while nodes crash and come back: no message lost, doubled or out of order. */
+/** Sends and takes on every node while nodes crash and restart. No message may be lost, duplicated or reordered. */
 @Tag("campaign")
 @Timeout(180)
 class ClusterChaosTest {
@@ -143,7 +143,7 @@ class ClusterChaosTest {
             String message = queue.poll(wait);
             synchronized (checker) {
                 if (message == null) {
-                    // With a wait, the moment of emptiness lies at its end.
+                    // A poll that waits observes the empty queue at the end of its wait.
                     checker.foundEmpty(start + wait.toNanos(), System.nanoTime());
                 } else {
                     checker.taken(Long.parseLong(message), start, System.nanoTime());

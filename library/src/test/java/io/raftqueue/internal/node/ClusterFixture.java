@@ -20,8 +20,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.UnaryOperator;
 
 /**
- * A cluster of real nodes in this JVM, for stories: real sockets on free loopback ports, real directories. Nodes are numbered
- * from 1, and are named node01, node02 and so on.
+ * A cluster of real nodes in this JVM, with sockets on free loopback ports and data directories. Nodes are numbered
+ * from 1 and named node01, node02 and so on.
  */
 public final class ClusterFixture implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -36,7 +36,7 @@ public final class ClusterFixture implements AutoCloseable {
         this.ports = FreePorts.of(nodes);
     }
 
-    /** A cluster with that fixed membership, all started, with a leader. */
+    /** Starts a cluster with static membership and waits for a leader. */
     public static ClusterFixture started(Path directory, int nodes) {
         var cluster = new ClusterFixture(directory, nodes);
         boolean restart = Files.exists(cluster.directory(1));
@@ -63,7 +63,7 @@ public final class ClusterFixture implements AutoCloseable {
         return directory.resolve(id(node));
     }
 
-    /** Each {@code id=host:port}. */
+    /** Returns {@code id=host:port} for each member. */
     public String[] members() {
         String[] members = new String[ports.size()];
         for (int i = 1; i <= members.length; i++) {
@@ -72,12 +72,12 @@ public final class ClusterFixture implements AutoCloseable {
         return members;
     }
 
-    /** Starts, or starts again, a node of the fixed membership. */
+    /** Starts or restarts a node of the static membership. */
     public RaftNode start(int node) {
         return start(node, builder -> builder.members(members()));
     }
 
-    /** Starts, or starts again, a node that begins as {@code begin} says. */
+    /** Starts or restarts a node with the startup mode that {@code configure} sets. */
     public RaftNode start(int node, UnaryOperator<RaftNodeBuilder> begin) {
         RaftNodeBuilder builder = RaftNode.builder().id(id(node)).directory(directory(node));
         RaftNode started = begin.apply(builder).start();
@@ -85,19 +85,19 @@ public final class ClusterFixture implements AutoCloseable {
         return started;
     }
 
-    /** Starts a node whose beginning needs its Raft address said. */
+    /** Starts a node whose startup mode requires an explicit Raft address. */
     public RaftNode startAt(int node, UnaryOperator<RaftNodeBuilder> begin) {
         return start(node, builder -> begin.apply(builder.raftAddress(raftAddress(node))));
     }
 
-    /** Founds a cluster with the first node, which is ready when this returns. */
+    /** Bootstraps a cluster on the first node and waits until it is ready. */
     public RaftNode bootstrap() throws InterruptedException {
         RaftNode first = startAt(1, builder -> builder.bootstrap());
         first.awaitReady(PATIENCE);
         return first;
     }
 
-    /** How many voters that node knows of. */
+    /** Returns the number of voters known to the node. */
     public static long voters(RaftNode node) {
         return node.status().members().stream().filter(MemberStatus::voter).count();
     }
@@ -127,26 +127,26 @@ public final class ClusterFixture implements AutoCloseable {
                 .queue("orders", PayloadCodec.string());
     }
 
-    /** Stops it in good order. */
+    /** Stops the node gracefully. */
     public void stop(int node) {
         RaftNode closing = node(node);
         running.remove(node);
         closing.close();
     }
 
-    /** Stops it without a word to the others, as far as one process can. */
+    /** Simulates a crash: stops the node without notifying its peers. */
     public void kill(int node) {
         var crashing = (ReplicatedNode) node(node);
         running.remove(node);
         crashing.crash();
     }
 
-    /** The number of the node that leads, and that a majority of those running agrees on. */
+    /** Waits for a leader that a majority of the running nodes recognize, and returns its number. */
     public int awaitLeader() {
         return await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(this::leader, leader -> leader > 0);
     }
 
-    /** The number of a running node that does not lead. */
+    /** Returns the number of a running follower. */
     public int follower() {
         int leader = awaitLeader();
         return running.keySet().stream()
@@ -170,7 +170,9 @@ public final class ClusterFixture implements AutoCloseable {
         return 0;
     }
 
-    /** In good order but for the last of several: it would wait for others to hand over to. */
+    /**
+     * Stops all nodes gracefully, but kills the last of several, which would wait for a peer to transfer leadership to.
+     */
     @Override
     public void close() {
         for (int node : running.keySet()) {

@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What users of a cluster of three live through, on real nodes. */
+/** End-to-end scenarios on a cluster of three real nodes. */
 @Timeout(180)
 class ClusterStoriesTest {
-    /** For stories in which no node ends, and that leave the queue empty. */
+    /** Shared by scenarios that stop no node and leave the queue empty. */
     private static ClusterFixture calm;
 
     @TempDir
@@ -195,7 +195,7 @@ class ClusterStoriesTest {
                 cluster.kill(node);
             }
             for (int node : List.of(3, 1, 2)) {
-                cluster.start(node, builder -> builder); // its directory says it all
+                cluster.start(node, builder -> builder); // the configuration comes from the data directory
             }
             for (int i = 0; i < 50; i++) {
                 assertThat(cluster.queue(2).poll()).isEqualTo("m" + i);
@@ -273,7 +273,7 @@ class ClusterStoriesTest {
         }
     }
 
-    /** A launcher that did not know would ask for its own admission, and undo a removal that comes at the same time. */
+    /** Otherwise the launcher would request to join, and undo a concurrent removal. */
     @Test
     void aMemberThatHasJustStartedAgainKnowsThatItIsOne() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 1)) {

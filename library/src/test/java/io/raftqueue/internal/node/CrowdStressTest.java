@@ -24,8 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A crowd at one queue: callers wait for all sorts of times, want one message or several, give up and are closed upon, while
- * the leader goes and answers come late. Each message reaches one of them or stays, and each of them hears something.
+ * Stresses one queue with many callers that use varied timeouts and batch sizes, cancel, and have their handle closed,
+ * while the leader is lost and responses are delayed. Each message must reach one caller or stay queued, and every call
+ * must complete.
  */
 @Timeout(180)
 @Tag("campaign")
@@ -71,7 +72,7 @@ class CrowdStressTest {
             lone.replica.leaderless(false);
             lone.replica.release();
             sends.forEach(send -> send.handle((id, failure) -> null).join());
-            other.close(); // those who would wait for ever
+            other.close(); // fails the callers that would wait forever
             await().until(() -> calls.stream().allMatch(CompletableFuture::isDone));
             await().until(() -> lone.node.queues().get(0).inFlight() == 0);
             for (Integer rest = handle.poll(); rest != null; rest = handle.poll()) {
@@ -92,7 +93,7 @@ class CrowdStressTest {
         sends.add(queue.sendAsync(number).thenRun(() -> sent.add(number)));
     }
 
-    /** Some put back what they got. */
+    /** Starts a poll. Some polls return their messages to the queue. */
     private void ask(RaftQueue<Integer> queue, int max, Duration wait) {
         boolean useless = calls.size() % 11 == 0;
         CompletableFuture<TakenMessages<Integer>> call = queue.pollAsync(max, wait);

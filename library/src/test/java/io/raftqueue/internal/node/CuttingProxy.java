@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A network that loses answers: it passes on all that clients send, and of the answers all but each tenth. */
+/** A proxy that forwards all requests but closes the connection in place of every tenth response. */
 final class CuttingProxy implements AutoCloseable {
     private static final int EACH = 10;
 
@@ -19,7 +19,7 @@ final class CuttingProxy implements AutoCloseable {
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private final AtomicInteger answers = new AtomicInteger();
 
-    /** How many answers were lost. */
+    /** The number of dropped responses. */
     final AtomicInteger cut = new AtomicInteger();
 
     CuttingProxy(int server) throws IOException {
@@ -42,7 +42,7 @@ final class CuttingProxy implements AutoCloseable {
                     try {
                         task.run();
                     } catch (IOException ended) {
-                        // one of the two sides has closed its connection, which is what this is about
+                        // expected: one side closed its connection
                     }
                 },
                 "proxy");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Callers that give up all the time: what they leave behind is neither lost, nor overtaken, nor back after a purge. */
+/** Callers cancel constantly. Their messages must not be lost, reordered, or reappear after a purge. */
 @Timeout(180)
 @Tag("campaign")
 class GivingUpStressTest {
@@ -42,7 +42,7 @@ class GivingUpStressTest {
         return IntStream.range(from, to).boxed().toList();
     }
 
-    /** Asks for a message or several, and gives up at any moment. Returns what it got all the same. */
+    /** Polls for one or more messages and cancels at a random moment. Returns any messages received anyway. */
     private List<Integer> impatient(Random random) {
         int max = 1 + random.nextInt(3);
         CompletableFuture<TakenMessages<Integer>> asked = queue.pollAsync(max, Duration.ofMillis(random.nextInt(2)));
@@ -92,7 +92,7 @@ class GivingUpStressTest {
         assertThat(queue.poll()).isNull();
     }
 
-    /** Each purge is followed by a poll, which must not see what stood in the queue before. */
+    /** A poll after a purge must not see a message from before it. */
     @Test
     void nothingFromBeforeAPurgeComesAfterItWhoeverGaveUp() throws Exception {
         List<FutureTask<Void>> others = new ArrayList<>();
@@ -118,7 +118,6 @@ class GivingUpStressTest {
         assertThat(queue.poll()).isNull();
     }
 
-    /** A patient caller beside impatient ones is served all the same. */
     @Test
     void thoseWhoGiveUpHoldUpNobody() throws Exception {
         List<FutureTask<Void>> others = List.of(impatientUntilTheEnd(1), impatientUntilTheEnd(2));

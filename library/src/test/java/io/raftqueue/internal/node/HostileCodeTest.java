@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What users give us may fail in any way, wait, or make no sense: that costs no message, and harms nobody else. */
+/** User code may throw, block, or pass invalid values. That must not lose messages or affect other callers. */
 @Timeout(60)
 @Tag("slow")
 class HostileCodeTest {
@@ -60,7 +60,7 @@ class HostileCodeTest {
         lone.close();
     }
 
-    /** Its text is put together when it is asked for, and that fails. */
+    /** An exception whose {@code getMessage()} throws. */
     private static final class UnspeakableException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -86,7 +86,7 @@ class HostileCodeTest {
         assertThat(queue.deadLetters().browse(1).get(0).error()).contains("UnspeakableException");
     }
 
-    /** As Scala does where it leaves a block. */
+    /** Scala uses such throwables for control flow. */
     private static final class NeitherExceptionNorError extends Throwable {
         private static final long serialVersionUID = 1L;
 
@@ -112,7 +112,7 @@ class HostileCodeTest {
         assertThat(queue.deadLetters().size()).isEqualTo(1);
     }
 
-    /** The next ones must not wait for it for ever. */
+    /** Later messages must not wait forever for the failed ones. */
     @Test
     void aMomentWithoutMemoryCostsNoMoreThanTheMessagesOfThatMoment() {
         queue.sendAll(List.of("m1", "m2", "m3", "m4"));
@@ -144,7 +144,7 @@ class HostileCodeTest {
         assertThat(queue.poll()).isEqualTo("a");
     }
 
-    /** Said twice, the second time perhaps to a closed node, which would warn of a lease that is over already. */
+    /** A second release might reach a closed node, which would warn about a lease that has already ended. */
     @Test
     void anExecutorThatClosesItsWorkerAndRefusesGivesItsMessageBackOnce() {
         queue.send("a");
@@ -201,7 +201,7 @@ class HostileCodeTest {
                 .isSubsetOf(before));
     }
 
-    /** Workers would lose lease after lease, and each is a delivery that failed. */
+    /** Otherwise workers would keep losing leases, each counting as a failed delivery. */
     @Test
     void whatHangsOnAFutureAndWaitsKeepsNoWorkerFromWorking() {
         CountDownLatch allHandled = new CountDownLatch(10);
@@ -261,7 +261,7 @@ class HostileCodeTest {
         assertThat(broken.sendAsync("a")).isCompletedExceptionally();
     }
 
-    /** It may ask the queue and wait: on the engine's thread that would be for ever. */
+    /** The function may make a blocking call to the queue, which would deadlock the Raft thread. */
     @Test
     void aChangeOfSettingsNeverRunsOnTheEngine() {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
@@ -278,7 +278,7 @@ class HostileCodeTest {
         assertThat(lone.node.queueStats("orders").settings().maxMessages()).isEqualTo(2);
     }
 
-    /** Whoever waits for members that do not say what they read is no reason to stop the node's timer. */
+    /** Waiting for members to report their format level must not block the node's timer. */
     @Test
     void aChangeOfSettingsThatWaitsNeverRunsOnTheTimer() {
         Set<String> threads = ConcurrentHashMap.newKeySet();
@@ -304,7 +304,7 @@ class HostileCodeTest {
                 assertThatThrownBy(() -> delivery.extend(nonsense)).isInstanceOf(IllegalArgumentException.class);
             }
             assertThat(lone.node.queueStats("orders").leased())
-                    .as("it was closed, and is nobody's")
+                    .as("closing released the lease")
                     .isZero();
         }
     }
@@ -344,7 +344,7 @@ class HostileCodeTest {
         assertThat(interrupted).isTrue();
     }
 
-    /** As when a program catches an interrupt, sets the flag again, and leaves the block that closes its worker. */
+    /** A program catches an interrupt, restores the flag, and leaves the block that closes its worker. */
     @Test
     void whoClosesAWorkerWhileInterruptedLetsItsHandlersFinish() throws Exception {
         queue.send("a");
@@ -374,14 +374,16 @@ class HostileCodeTest {
         TakenMessages<String> early = queue.pollAsync(1, Duration.ZERO).join();
         TakenMessages<String> late = queue.pollAsync(1, Duration.ZERO).join();
         lone.replica.leaderless(true);
-        var tried = early.putBack(); // again and again, until the node is closed
+        var tried = early.putBack(); // retries until the node is closed
         lone.close();
         for (var back : List.of(tried, late.putBack())) {
             assertThatThrownBy(() -> back.get(10, TimeUnit.SECONDS)).hasCauseInstanceOf(OutcomeUnknownException.class);
         }
     }
 
-    /** Each prints its stack trace, perhaps: with those of all others in it, a hundred callers would fill a disk. */
+    /**
+     * Each caller may log its stack trace. If it included those of all the others, a hundred callers could fill a disk.
+     */
     @Test
     void aFailureOfManyCallersDoesNotGrowWithThem() {
         lone.replica.hold();
@@ -421,7 +423,7 @@ class HostileCodeTest {
         assertThat(change.handle((done, why) -> why).get(10, TimeUnit.SECONDS)).isNotNull();
     }
 
-    /** Their callers may wait for each other. */
+    /** Callbacks may wait for each other. */
     @Test
     void whatHangsOnAFutureAndWaitsKeepsNoOtherFutureWaiting() throws Exception {
         CountDownLatch over = new CountDownLatch(1);
@@ -443,8 +445,8 @@ class HostileCodeTest {
     }
 
     /**
-     * Sends m0, m1 … whose callbacks wait for the latch. They are added before the first send is answered: on a future that
-     * is done, the callback runs at once, and this thread would wait for itself.
+     * Sends m0, m1 … with callbacks that wait for the latch. They are attached before the first send completes, because
+     * on a completed future the callback would run inline and deadlock this thread.
      */
     private List<CompletableFuture<Void>> sendsWithCallbacksThatWait(CountDownLatch latch) {
         lone.replica.hold();
@@ -464,7 +466,7 @@ class HostileCodeTest {
         }
     }
 
-    /** Later there may be no memory for a thread, and each callback needs the timer. */
+    /** Every callback needs the timer, and there may be no memory for its thread later. */
     @Test
     void theTimerOfANodeHasItsThreadFromTheBeginning() {
         try (var threads = new NodeThreads("thrifty")) {
@@ -472,7 +474,7 @@ class HostileCodeTest {
         }
     }
 
-    /** Codecs and callbacks look there for classes and services. */
+    /** Codecs and callbacks use it to load classes and services. */
     @Test
     void whatHangsOnAFutureHasTheClassLoaderOfTheProgram() throws Exception {
         Thread thread = Thread.currentThread();

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A batch of a size that is allowed, on a network that needs longer for it than an election does. */
-@Tag("heavy") // by the clock of a machine that has nothing else to do; LoadSimulationTest plays it without one
+/** Sends a batch within the size limit whose transfer takes longer than the election timeout. */
+@Tag("heavy") // needs an idle machine; LoadSimulationTest covers this in simulated time
 @Timeout(180)
 class LargeBatchOnSlowNetworkTest {
     private static final long BYTES_PER_SECOND = Long.getLong("mbit", 50) * 125_000;
@@ -54,7 +54,7 @@ class LargeBatchOnSlowNetworkTest {
                 node.awaitReady(Duration.ofSeconds(60));
             }
             String term = term(nodes.get(0));
-            // By the leader, then by a follower, which has to bring it there first.
+            // Through the leader, then through a follower, which must forward the batch first.
             for (RaftNode node : nodes.subList(0, 2)) {
                 RaftQueue<byte[]> queue = node.queue("q", PayloadCodec.bytes()).withTimeout(Duration.ofSeconds(60));
                 CompletableFuture<List<Long>> batch =

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Workers on the nodes of a real cluster: a lease belongs to its holder wherever he is, and ends everywhere. */
+/** Tests workers on a real cluster: a lease is valid, and expires, on all nodes. */
 @Timeout(180)
 class LeasesOfAClusterTest {
     private static final Duration SHORT = Duration.ofSeconds(1);
@@ -78,7 +78,7 @@ class LeasesOfAClusterTest {
         CountDownLatch goOn = new CountDownLatch(1);
         try (RaftNode node = RaftNode.temporary()) {
             List<Delivery<String>> running = new ArrayList<>();
-            for (int i = 0; i < workers; i++) { // each at its own time
+            for (int i = 0; i < workers; i++) { // staggered starts
                 RaftQueue<String> queue = node.queue("q" + i, PayloadCodec.string());
                 queue.configure(settings -> settings.lease(lease));
                 queue.subscribe(1, delivery -> {
@@ -148,7 +148,7 @@ class LeasesOfAClusterTest {
                     .isZero();
             assertThat(handled).hasSize(messages);
             assertThat(handled.values().stream().mapToInt(count -> count - 1).sum())
-                    .as("done twice: what the dead node had in its hands")
+                    .as("duplicates: in flight on the crashed node")
                     .isLessThanOrEqualTo(8);
         }
     }

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A worker holds a message for a time; if it does not say that it is done, the message comes again. */
+/** A worker leases a message for a limited time. Unless it acks the message, the message is redelivered. */
 @Timeout(180)
 @ParameterizedClass
 @EnumSource(Way.class)
@@ -75,7 +75,7 @@ class LeasesTest {
             assertThat(queue.poll()).isEqualTo("second");
             assertThat(queue.lease(Duration.ZERO)).isNull();
             delivery.ack();
-            delivery.ack(); // its answer may have been lost
+            delivery.ack(); // idempotent, because the response may have been lost
         }
         lone.replica.passTime(LONG);
         assertThat(queue.poll()).isNull();
@@ -109,7 +109,7 @@ class LeasesTest {
         assertThat(queue.lease(Duration.ZERO)).isNotNull();
     }
 
-    /** One command changes 10,000 of them at most. */
+    /** One command changes at most 10,000 dead letters. */
     @Test
     void allDeadLettersAreRequeuedOrDeletedHoweverManyThereAre() {
         int many = 25_000;
@@ -125,7 +125,7 @@ class LeasesTest {
         assertThat(queue.deadLetters().size()).isZero();
     }
 
-    /** Some were changed, so nobody may be told that nothing was. */
+    /** After a partial change, the error must not claim that nothing changed. */
     @Test
     @Tag("slow")
     void whoChangedOnlySomeDeadLettersIsToldHowMany() {
@@ -141,7 +141,7 @@ class LeasesTest {
         assertThat(queue.deadLetters().size()).isEqualTo(1_000);
     }
 
-    /** The leader is lost after the first command. */
+    /** Asserts that the call fails when the leader is lost after its first command. */
     private void assertBrokenOff(ThrowingCallable call, String why) {
         lone.replica.holdAnswers();
         var result = CompletableFuture.supplyAsync(() -> catchThrowable(call));
@@ -186,7 +186,7 @@ class LeasesTest {
         }
     }
 
-    /** As long as that, or up to a quarter shorter. Then lets it pass. */
+    /** Asserts that the retry delay is between 75% and 100% of {@code max}, then advances time by {@code max}. */
     private void assertWaits(Duration longest) {
         MessageStatus<String> waiting =
                 queue.inspect(Set.of(MessageState.DELAYED), 0, 1).get(0);
@@ -213,7 +213,7 @@ class LeasesTest {
         assertThat(queue.deadLetters().requeue(2)).isFalse();
         assertThat(queue.deadLetters().requeue(1)).isTrue();
         assertThat(queue.poll()).isEqualTo("poison");
-        assertThat(queue.delete(2)).as("it is its worker's").isFalse();
+        assertThat(queue.delete(2)).as("a leased message cannot be deleted").isFalse();
 
         lone.replica.passTime(LONG);
         queue.send("time passes with it");
@@ -267,7 +267,7 @@ class LeasesTest {
 
     @Test
     void aMemberThatHasJustStartedTakesTheReceiptsOfOthers() throws Exception {
-        way.needsMember("this is about its start");
+        way.needsMember("tests member startup");
         queue.sendAll(List.of("a", "b"));
         List<String> receipts = queue.lease(2, Duration.ZERO).all().stream()
                 .map(Delivery::receipt)
@@ -368,7 +368,7 @@ class LeasesTest {
             assertThat(mails.poll()).isEqualTo("full");
             assertThat(delivery.ack(sends -> sends.send(mails, "shipped"))).containsExactly(2L);
             assertThat(delivery.ack(sends -> sends.send(mails, "shipped")))
-                    .as("its answer may have been lost")
+                    .as("a repeated ack is idempotent")
                     .containsExactly(2L);
             assertThatThrownBy(() -> delivery.ack(sends -> sends.send(mails, "lost")))
                     .isInstanceOf(KeyReusedException.class);
@@ -431,7 +431,7 @@ class LeasesTest {
         assertThat(queue.poll()).as("it was acknowledged").isNull();
     }
 
-    /** Otherwise one message that always fails would make dead letters of those that are leased with it. */
+    /** Otherwise a poison message would dead-letter the messages leased with it. */
     @Test
     void whatABatchDidNotBeginHasNotFailed() throws Exception {
         queue.sendAll(List.of("done", "bad", "not begun"));
@@ -479,7 +479,7 @@ class LeasesTest {
                 .withCauseInstanceOf(ClosedException.class);
     }
 
-    /** 0 ms would mean for ever. */
+    /** 0 ms would mean no expiry. */
     @Test
     void theShortestTimeToLiveIsNotForEver() {
         queue.send("a", SendOptions.none().timeToLive(Duration.ofNanos(1)));
@@ -487,7 +487,7 @@ class LeasesTest {
         assertThat(queue.poll()).isNull();
     }
 
-    /** A message that is added when the ack is on its way would be lost without a word. */
+    /** A message added after the ack was submitted would be lost silently. */
     @Test
     void nothingIsAddedToAnAckThatIsOver() throws Exception {
         queue.send("a");
@@ -500,7 +500,7 @@ class LeasesTest {
 
     @Test
     void severalThreadsAddToAnAck() {
-        way.needsMember("it is the same class for both");
+        way.needsMember("members and clients share this class");
         var sends = new SendsWithAck(lone.node);
         IntStream.range(0, 100_000).parallel().forEach(i -> sends.send(queue, "a"));
         assertThat(sends.all()).hasSize(100_000);

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** From the engine's threads to the listeners'. */
+/** Tests the dispatch of events from the engine's threads to listener threads. */
 class ListenerRelayTest {
 
     @Test
@@ -105,7 +105,7 @@ class ListenerRelayTest {
         }
     }
 
-    /** It would be an error on the engine's thread, and stop the node. */
+    /** A failure to create one would occur on the Raft thread and stop the node. */
     @Test
     void tellingNeedsNoThreadThatIsNotThereYet() throws Exception {
         var told = new CompletableFuture<Long>();

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A node over a {@link LoneReplica}, for tests that need a hand on what the engine does. Its queues may be those of a client, which
- * behave alike: {@link Way} is for tests of both.
+ * A node backed by a {@link LoneReplica}, for tests that control the engine. {@link AccessMode} selects whether its
+ * queues are accessed directly or through a client.
  */
 public final class LoneNode implements AutoCloseable {
-    /** How a program comes to its queues. */
+    /** How a test accesses the queues. */
     enum Way {
         MEMBER,
         CLIENT;
 
-        /** Leaves out the rest of a test for clients. */
+        /** Skips the rest of the test in client mode. */
         void needsMember(String why) {
             Assumptions.assumeTrue(this == MEMBER, why);
         }
@@ -39,7 +39,9 @@ public final class LoneNode implements AutoCloseable {
         this(1 << 20, listeners);
     }
 
-    /** @param memory bytes of messages that may be taken and not handed over */
+    /**
+     * @param memory the limit on bytes fetched but not yet delivered
+     */
     LoneNode(long memory, NodeListener... listeners) {
         this(memory, 1_000, listeners);
     }
@@ -99,12 +101,12 @@ public final class LoneNode implements AutoCloseable {
         return queue(name, PayloadCodec.json(type));
     }
 
-    /** The node that the queues belong to: that of the client, if they are a client's. */
+    /** Returns the node that owns the queue handles, which is the client's in client mode. */
     ReplicatedNode own() {
         return (ReplicatedNode) queue().node();
     }
 
-    /** A call that blocks, begun. */
+    /** Starts a blocking call on a new thread. */
     static <V> FutureTask<V> onItsOwnThread(Callable<V> call) {
         var task = new FutureTask<>(call);
         var thread = new Thread(task);

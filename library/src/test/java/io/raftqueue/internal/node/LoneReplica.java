@@ -45,8 +45,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test's stand-in for a cluster: the real state, in memory, on one thread, with handles to hold commands back and to
- * make them fail, so that a test decides what happens between a call and its answer.
+ * A fake cluster that runs the real state machine in memory on one thread. Tests can hold or fail commands to control
+ * what happens between a call and its response.
  */
 public class LoneReplica implements Replica {
     private record Held(Command command, CompletableFuture<Result> answer, Consumer<Result> late) {}
@@ -74,31 +74,31 @@ public class LoneReplica implements Replica {
     /** Milliseconds by which cluster time is ahead of the index. */
     private long ahead;
 
-    /** How many takes reached the log. */
+    /** The number of takes that reached the log. */
     final AtomicInteger takes = new AtomicInteger();
 
     /** The messages that were read. */
     final Set<List<Long>> bodiesRead = ConcurrentHashMap.newKeySet();
 
-    /** How often some were put back. */
+    /** The number of put-back commands applied. */
     final AtomicInteger putBacks = new AtomicInteger();
 
-    /** How many reads were confirmed. */
+    /** The number of read barriers requested. */
     public final AtomicInteger barriers = new AtomicInteger();
 
-    /** The most messages that one look at the state was to find. */
+    /** The largest limit of any message lookup. */
     final AtomicInteger mostLookedUp = new AtomicInteger();
 
-    /** What reading a message ends in, if anything. */
+    /** If set, thrown when a message body is read. */
     volatile @Nullable Error lackOfMemory;
 
-    /** How many of the next acks and other settlements end in an error at once. */
+    /** The number of upcoming settlements whose submission throws an error. */
     final AtomicInteger brokenSettlements = new AtomicInteger();
 
-    /** The next command of this type ends in an error at once. */
+    /** Submitting the next command of this type throws an error. */
     final AtomicReference<@Nullable Class<? extends Command>> broken = new AtomicReference<>();
 
-    /** The state's answer to the next command instead of its own: for limits that take too long to reach. */
+    /** Overrides the result of the next command, for limits that take too long to reach. */
     public final AtomicReference<@Nullable Result> nextResult = new AtomicReference<>();
 
     volatile Thread thread;
@@ -112,15 +112,15 @@ public class LoneReplica implements Replica {
         });
     }
 
-    /** From now on commands wait. */
+    /** Holds all further commands. */
     public void hold() {
         holding = true;
     }
 
-    /** Lets everything through that waited, and what comes. */
+    /** Applies the held commands and stops holding. */
     public void release() {
         engine.execute(() -> {
-            holding = false; // here, or what was submitted last would overtake those that wait
+            holding = false; // on the engine thread, so that new commands cannot overtake held ones
             while (!held.isEmpty()) {
                 Held next = held.remove();
                 answer(next.answer(), apply(next.command()), next.late());
@@ -128,13 +128,13 @@ public class LoneReplica implements Replica {
         });
     }
 
-    /** The time of those that wait is up, though they may be applied later. */
+    /** Times out the held commands. They may still be applied later. */
     public void timeOutHeld() {
         engine.execute(() -> held.forEach(
                 each -> each.answer().completeExceptionally(new OutcomeUnknownException("no answer in time"))));
     }
 
-    /** Those that wait will never have an answer, though they may have been applied elsewhere. */
+    /** Drops the held commands. Their callers cannot know whether they were applied. */
     public void loseHeld() {
         engine.execute(() -> {
             while (!held.isEmpty()) {
@@ -149,12 +149,12 @@ public class LoneReplica implements Replica {
         return CompletableFuture.supplyAsync(held::size, engine).join();
     }
 
-    /** Commands and barriers fail at once, as they would at their deadline without a leader. */
+    /** Makes commands and barriers fail immediately, as they would at their deadline without a leader. */
     public void leaderless(boolean leaderless) {
         this.leaderless = leaderless;
     }
 
-    /** The disk has no room for messages. */
+    /** Simulates a full disk. */
     public void full(boolean full) {
         this.full = full;
     }
@@ -192,7 +192,7 @@ public class LoneReplica implements Replica {
             } else if (holding) {
                 held.add(new Held(command, answer, late));
             } else if (answer.isDone()) {
-                late.accept(null); // cancelled before it cost anything
+                late.accept(null); // cancelled before it was proposed
             } else {
                 Result given = nextResult.getAndSet(null);
                 answer(answer, given == null ? apply(command) : given, late);
@@ -214,7 +214,7 @@ public class LoneReplica implements Replica {
         }
     }
 
-    /** From now on commands are applied, and nobody hears of it. */
+    /** Applies further commands but holds their responses. */
     void holdAnswers() {
         holdingAnswers = true;
     }
@@ -223,7 +223,7 @@ public class LoneReplica implements Replica {
         return CompletableFuture.supplyAsync(heldAnswers::size, engine).join();
     }
 
-    /** Tells what was held back. */
+    /** Delivers the held responses. */
     void releaseAnswers() {
         engine.execute(() -> {
             holdingAnswers = false;
@@ -312,12 +312,12 @@ public class LoneReplica implements Replica {
         return behind ? 0 : secret;
     }
 
-    /** As a member that has just started: what was applied before is not known here until a read was confirmed. */
+    /** Simulates a restart: applied state is not visible until a read barrier completes. */
     void startsAgain() {
         behind = true;
     }
 
-    /** Cluster time goes on by so much, and what is due then takes effect. */
+    /** Advances cluster time and applies everything that becomes due. */
     public void passTime(Duration time) {
         CompletableFuture.runAsync(
                         () -> {
@@ -346,13 +346,13 @@ public class LoneReplica implements Replica {
         return body;
     }
 
-    /** Every second one is at hand. */
+    /** Treats every second body as cached. */
     @Override
     public MessageBody bodyAtHand(long queueUid, long id) {
         return id % 2 == 0 ? null : body(queueUid, id);
     }
 
-    /** A snapshot allows the log to delete the bodies that no message in the queue has any more. */
+    /** Deletes the bodies that no queued message references, as log compaction does. */
     void forgetOldBodies() {
         CompletableFuture.runAsync(
                         () -> {
@@ -365,7 +365,7 @@ public class LoneReplica implements Replica {
                 .join();
     }
 
-    /** Nothing that was sent so far can be read any more. */
+    /** Makes all stored bodies unreadable. */
     void forgetBodies() {
         bodies.clear();
     }
@@ -379,7 +379,7 @@ public class LoneReplica implements Replica {
         arrivals.add(listener);
     }
 
-    /** What all members read from now on. */
+    /** Sets the format level that all members support. */
     public void formatLevel(int level) {
         formatLevel = level;
         if (levelUnknown) {
@@ -400,12 +400,12 @@ public class LoneReplica implements Replica {
         return formatLevel;
     }
 
-    /** The node's engine broke. */
+    /** Simulates an engine failure. */
     public void fail(Throwable cause) {
         options.listeners().forEach(listener -> listener.failed(cause));
     }
 
-    /** What the engine tells its events to. */
+    /** Returns the listener that receives the engine's events. */
     public NodeListener listener() {
         return options.listeners().get(0);
     }

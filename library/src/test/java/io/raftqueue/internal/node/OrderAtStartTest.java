@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends that are made before the cluster has formed. */
+/** Tests the order of sends submitted before the cluster has formed. */
 class OrderAtStartTest {
     @Test
     void aPlainSendStaysBehindAKeyedOneWhenTheClusterFormsLate(@TempDir Path directory) throws InterruptedException {

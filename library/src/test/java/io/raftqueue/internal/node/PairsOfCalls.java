@@ -20,19 +20,19 @@ import java.util.concurrent.CompletionException;
 import java.util.function.UnaryOperator;
 
 /**
- * A queue with a message in each state, the calls that somebody may make on it, and what is seen of it afterwards. In the
- * order of their ids there are: {@code leased}, and {@code blocked} behind it in the same group; {@code taken}, which may be
- * put back; {@code dead1} and {@code dead2}; {@code ready1} and {@code ready2}.
+ * A queue with a message in each state, the calls that can be made on it, and its observable state afterwards. In id
+ * order it holds: {@code leased}, and {@code blocked} behind it in the same group; {@code taken}, which may be put
+ * back; {@code dead1} and {@code dead2}; {@code ready1} and {@code ready2}.
  */
 final class PairsOfCalls {
-    /** A call, and what its caller gets, in words without ids. */
+    /** A call whose result does not depend on message ids. */
     interface Call {
         Object on(PairsOfCalls queue, RaftNode node) throws Exception;
     }
 
     private static final EnumSet<MessageState> ALL = EnumSet.allOf(MessageState.class);
 
-    /** By name. Whoever adds a method to the API that changes or shows messages adds it here. */
+    /** The calls by name. Add every new API method that changes or reads messages. */
     static final Map<String, Call> CALLS = new LinkedHashMap<>();
 
     static {
@@ -137,7 +137,7 @@ final class PairsOfCalls {
                 .toList();
     }
 
-    /** What the caller gets: an answer, or the kind of its failure. */
+    /** Returns the call's result, or the name of its exception class. */
     String call(String call, RaftNode node) {
         try {
             return String.valueOf(CALLS.get(call).on(this, node));
@@ -148,9 +148,9 @@ final class PairsOfCalls {
         }
     }
 
-    /** All that is seen of the queue now. */
+    /** Describes the observable state of the queue. */
     String seen(RaftNode node) {
-        List<String> messages = messages(node); // and with it the figures are up to date
+        List<String> messages = messages(node); // also brings the stats up to date
         QueueStats stats = node.queueStats(name);
         return messages
                 + (stats == null

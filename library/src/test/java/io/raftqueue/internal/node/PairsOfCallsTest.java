@@ -25,16 +25,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Any two calls at the same moment do what they do one after the other, in one order or the other: so each of them is one
- * step. What they do one after the other comes from the state in memory, whose rules {@code StateModelTest} compares with a
- * plain model.
+ * Checks linearizability: any two concurrent calls must behave like one of their two sequential orders. The sequential
+ * outcomes come from the in-memory state machine, which {@code StateModelTest} checks against a simple model.
  */
 @Timeout(600)
 class PairsOfCallsTest {
     private static final int AT_A_TIME = 12;
     private static final long SECONDS = Long.getLong("pairs.seconds", 10);
 
-    /** How many calls make a queue. */
+    /** The number of calls that set up a queue. */
     private static final int BEFORE = 6;
 
     @TempDir
@@ -43,7 +42,7 @@ class PairsOfCallsTest {
     private final AtomicInteger queues = new AtomicInteger();
     private final List<String> wrong = Collections.synchronizedList(new ArrayList<>());
 
-    /** Two calls, and what came of them one after the other: in their order, and the other way round. */
+    /** Two calls and their outcomes in both sequential orders. */
     private record Pair(String one, String other, List<String> allowed) {}
 
     private String name() {
@@ -87,7 +86,7 @@ class PairsOfCallsTest {
         try (RaftNode node = RaftNode.builder()
                 .standalone()
                 .directory(directory)
-                .fsync(false) // so that there is time for many
+                .fsync(false) // allows more rounds
                 .jmx(false)
                 .start()) {
             play(List.of(node, node, node), SECONDS);
@@ -106,7 +105,7 @@ class PairsOfCallsTest {
         }
     }
 
-    /** Each pair once, and then for so long those that depend on their order, again and again. */
+    /** Runs each pair once, then repeats the order-dependent pairs until the time is up. */
     private void play(List<RaftNode> nodes, long seconds) throws Exception {
         List<Pair> pairs = pairs();
         Collections.shuffle(pairs, new Random(1));
@@ -148,7 +147,8 @@ class PairsOfCallsTest {
             var queue = new PairsOfCalls(name, first);
             long oneCall = (System.nanoTime() - begun) / BEFORE;
             var both = new CyclicBarrier(2);
-            long ahead = (long) (oneCall * (3 * random.nextDouble() - 1.5)); // to hit the second of two steps
+            long ahead =
+                    (long) (oneCall * (3 * random.nextDouble() - 1.5)); // to hit the second step of a non-atomic call
             var other = CompletableFuture.supplyAsync(() -> call(queue, pair.other, second, both, -ahead), threads);
             String one = call(queue, pair.one, first, both, ahead);
             String outcome = outcome(one, other.join(), queue.seen(nodes.get(random.nextInt(3))));

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A message is taken and handed over, or it goes back to its old place: nothing is kept for whoever comes next. */
+/**
+ * A taken message is either delivered or returned to its original position. It is never buffered for a later caller.
+ */
 @Timeout(180)
 class PutBackTest {
     private static final Duration LONG = Duration.ofHours(1);
@@ -43,7 +45,7 @@ class PutBackTest {
         lone.close();
     }
 
-    /** A caller whose take is under way, and who gives up. */
+    /** Starts a take and cancels it while it is in flight. */
     private void takeAndGiveUp() {
         replica.hold();
         CompletableFuture<String> impatient = queue.pollAsync(LONG);
@@ -52,8 +54,8 @@ class PutBackTest {
     }
 
     /**
-     * Asks for one message after the other, each with a handler that takes its time. None comes before its handler is there:
-     * else that would run on this thread.
+     * Starts polls with blocking handlers. Commands are held until the handlers are attached, which would otherwise run
+     * on this thread.
      */
     private List<CompletableFuture<String>> slowHandlers(int count) {
         replica.hold();
@@ -138,7 +140,7 @@ class PutBackTest {
         assertThat(waiting()).containsExactly("patience");
     }
 
-    /** Each take is an entry in the log, which needs room, too. */
+    /** Each take is a log entry, which also needs disk space. */
     @Test
     void whoWaitsForWhatCannotBePutBackWritesNothing() {
         queue.send("patience");
@@ -185,7 +187,7 @@ class PutBackTest {
         queue.sendAll(messages(50));
         List<CompletableFuture<String>> handled = slowHandlers(50);
         await().until(() -> replica.bodiesRead.size() == 50);
-        replica.forgetBodies(); // as the log may do with what was removed
+        replica.forgetBodies(); // as log compaction may do with removed messages
         handlersGoOn.countDown();
         assertThat(handled).extracting(CompletableFuture::join).containsExactlyElementsOf(messages(50));
     }
@@ -199,7 +201,7 @@ class PutBackTest {
         List<CompletableFuture<String>> handled = slowHandlers(200);
         await().untilAsserted(() -> assertThatThrownBy(
                         () -> queue.withTimeout(Duration.ofMillis(100)).poll())
-                .isInstanceOf(OverloadedException.class) // before that, a take may still be under way
+                .isInstanceOf(OverloadedException.class) // until then a take may still be in flight
                 .hasMessageContaining("wait for the handlers"));
         assertThat(replica.bodiesRead.size()).isLessThan(200);
         handlersGoOn.countDown();
@@ -237,7 +239,7 @@ class PutBackTest {
         assertThatThrownBy(handled.get(49)::join).hasCauseInstanceOf(ClosedException.class);
     }
 
-    /** Without a leader they do not come back, and the node does not wait for that for ever. */
+    /** Without a leader the messages cannot be returned, and the node does not wait forever. */
     @Test
     void whoseMessageCouldNotBePutBackIsNotToldThatNothingWasTaken() {
         queue.sendAll(messages(50));

@@ -23,18 +23,18 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Guava's tests of {@link Queue} on {@code asBlockingQueue()}. What deviates is in the table of {@link QueueView}: removals
- * from anywhere but the head.
+ * Runs Guava's {@link Queue} test suite on {@code asBlockingQueue()}. The one deviation, documented in
+ * {@link QueueView}, is that only the head can be removed.
  */
 class QueueViewSuiteTest {
-    /** Tests of what the table says is not supported; they must be refused, and by that exception. */
+    /** Testers of unsupported operations, which must fail with UnsupportedOperationException. */
     private static final Set<String> NOT_AT_THE_HEAD = Set.of(
             "CollectionRemoveTester",
             "CollectionRemoveAllTester",
             "CollectionRemoveIfTester",
             "CollectionRetainAllTester");
 
-    /** Queues on the node before they are deleted: it has at most a thousand. */
+    /** Queues are deleted at this count, because a node allows at most 1,000. */
     private static final int MOST_QUEUES = 200;
 
     private static final RaftNode NODE = RaftNode.temporary();

@@ -62,7 +62,7 @@ class QueueViewTest {
     @Test
     void aFullQueue() throws Exception {
         limit(1);
-        await().until(() -> view.remainingCapacity() == 1); // a client has it from the last answer
+        await().until(() -> view.remainingCapacity() == 1); // a client learns the capacity from the last response
         view.add("a");
         await().until(() -> view.remainingCapacity() == 0);
         assertThatThrownBy(() -> view.add("b"))
@@ -83,7 +83,7 @@ class QueueViewTest {
         assertThat(view.poll()).isEqualTo("b");
     }
 
-    /** Each refused send is an entry in all logs. */
+    /** Each rejected send would be an entry in every member's log. */
     @Test
     void aQueueThatWorkersFillIsNotAskedAgainAndAgain() throws Exception {
         limit(1);
@@ -108,7 +108,7 @@ class QueueViewTest {
 
     @Test
     void whoPutsWhereThereIsRoomWaitsForNobody() throws Exception {
-        way.needsMember("a client has one request under way at a time");
+        way.needsMember("a client has one request in flight at a time");
         lone.replica.hold();
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -124,7 +124,7 @@ class QueueViewTest {
         }
     }
 
-    /** What the queue refuses has been written to the logs of all members by then. */
+    /** A send is replicated to all members before the queue can reject it. */
     @Test
     void whoWaitsForRoomWritesNothing() throws Exception {
         lone.node.configureQueue("orders", new QueueSettings(0, 100)).join();
@@ -196,7 +196,7 @@ class QueueViewTest {
         view.poll();
         view.add("later");
         assertThat(view.stream().toList()).hasSize(5_000).startsWith("m1").endsWith("later");
-        assertThat(reader.next()).as("it waited when the iteration began").isEqualTo("m1");
+        assertThat(reader.next()).as("it was queued when the iteration started").isEqualTo("m1");
     }
 
     @Test

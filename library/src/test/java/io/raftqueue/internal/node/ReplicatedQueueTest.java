@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What a queue's methods do, and where their answers arrive. */
+/** Tests the queue's methods and the threads on which they complete. */
 @ParameterizedClass
 @EnumSource(Way.class)
 class ReplicatedQueueTest {
@@ -160,7 +160,7 @@ class ReplicatedQueueTest {
 
     @Test
     void limitsAreStatedAndNothingIsSentBeyondThem() {
-        way.needsMember("a client leaves the limit of a batch to its server");
+        way.needsMember("the server enforces a client's batch limit");
         String large = "x".repeat(1_001);
         assertThatThrownBy(() -> queue.send(large))
                 .isInstanceOf(MessageTooLargeException.class)
@@ -198,7 +198,7 @@ class ReplicatedQueueTest {
         assertThat(lone.node.queueStats("orders").settings()).isEqualTo(new QueueSettings(5, 100));
     }
 
-    /** Each was allowed by what its caller saw. */
+    /** Each change is valid against the settings that its caller saw. */
     @Test
     void ofTwoChangesThatExcludeEachOtherOneIsRefused() {
         lone.node.configureQueue("orders", new QueueSettings(7, 7)).join();
@@ -234,7 +234,7 @@ class ReplicatedQueueTest {
 
     @Test
     void anErrorInSubmitEndsOneCommandAlone() {
-        way.needsMember("a client is told of the error by its server");
+        way.needsMember("a client receives the error from its server");
         lone.replica.broken.set(SendingCommand.SendEach.class);
         assertThatThrownBy(() -> queue.send("a", SendOptions.none().key("A-1"))).isInstanceOf(StackOverflowError.class);
         assertThat(queue.send("b", SendOptions.none().key("A-2"))).isEqualTo(1);
@@ -242,7 +242,7 @@ class ReplicatedQueueTest {
 
     @Test
     void aSendWithAKeyIsRefusedWhereAMemberCannotReadIt() {
-        way.needsMember("a client speaks only to clusters whose members all know its commands");
+        way.needsMember("a client requires that all members support its commands");
         lone.replica.formatLevel(1);
         RaftQueue<String> hasty = queue.withTimeout(Duration.ofMillis(50));
         assertThatThrownBy(() -> hasty.send("a", SendOptions.none().key("A-1")))
@@ -255,7 +255,7 @@ class ReplicatedQueueTest {
 
     @Test
     void settingsThatAnOlderMemberDoesNotKnowAreRefused() {
-        way.needsMember("a client speaks only to clusters whose members all know its commands");
+        way.needsMember("a client requires that all members support its commands");
         lone.replica.formatLevel(1);
         queue.configure(settings -> settings.maxMessages(5));
         assertThatThrownBy(() ->
@@ -313,7 +313,6 @@ class ReplicatedQueueTest {
         assertThatThrownBy(() -> numbers.pollAsync().join()).hasCauseInstanceOf(CodecException.class);
     }
 
-    /** As of a class that is missing at run time, or of a value that is nested too deeply for the stack. */
     @Test
     void aCodecThatGivesNullDropsNothing() {
         RaftQueue<String> broken = lone.queue("orders", new PayloadCodec<>() {
@@ -341,7 +340,7 @@ class ReplicatedQueueTest {
 
     @Test
     void aCodecThatEndsInAnErrorDropsNothingAndLetsNobodyWait() {
-        // Error itself is what a foreign language's "not implemented" may extend.
+        // Other JVM languages may throw a plain Error for "not implemented".
         List<Error> errors = List.of(
                 new NoClassDefFoundError("Order"),
                 new StackOverflowError(),
@@ -393,7 +392,7 @@ class ReplicatedQueueTest {
         assertThat(Thread.interrupted()).isTrue();
     }
 
-    /** What it removed would have to come back, and others might overtake it. */
+    /** Otherwise the message would have to be returned, and others might overtake it. */
     @Test
     void aThreadThatWasInterruptedBeforeTakesNothing() {
         queue.send("a");
@@ -441,7 +440,7 @@ class ReplicatedQueueTest {
 
     @Test
     void awaitReadyTellsWhyNot() throws Exception {
-        way.needsMember("a client tells which server said what");
+        way.needsMember("a client reports each server's response");
         queue.awaitReady(Duration.ofSeconds(1));
         lone.replica.leaderless(true);
         assertThatThrownBy(() -> queue.awaitReady(Duration.ofMillis(50)))

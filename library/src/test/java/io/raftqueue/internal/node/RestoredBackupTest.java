@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each member's directory is copied while it is stopped, as the server's page says; later all are put back. */
+/** Copies each member's directory while it is stopped, as the manual describes, and later restores the copies. */
 @Timeout(180)
 class RestoredBackupTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -49,7 +49,7 @@ class RestoredBackupTest {
         }
     }
 
-    /** Life goes on while the next one's turn comes. */
+    /** Backs up one node at a time, with sends in between. */
     private void backUpInTurn(ClusterFixture cluster, int sendsBetween) throws Exception {
         for (int node = 1; node <= 3; node++) {
             cluster.stop(node);
@@ -61,7 +61,9 @@ class RestoredBackupTest {
         }
     }
 
-    /** @param first the nodes before this one get empty directories */
+    /**
+     * @param first the first node to restore; earlier nodes get empty directories
+     */
     private void putBack(ClusterFixture cluster, int first) throws IOException {
         for (int node = 1; node <= 3; node++) {
             cluster.stop(node);
@@ -104,7 +106,9 @@ class RestoredBackupTest {
         }
     }
 
-    /** Its log still holds what it sent in the life that followed the copy: none of that answers a caller of today. */
+    /**
+     * The log still holds commands from the member's run after the backup. Their results must not complete new calls.
+     */
     @Test
     @Tag("slow")
     void whatIsAcknowledgedWhileARestoredMemberCatchesUpIsStored() throws Exception {
@@ -118,7 +122,7 @@ class RestoredBackupTest {
             RaftQueue<String> queue = cluster.queue(1).withTimeout(Duration.ofSeconds(5));
             Map<String, CompletableFuture<Long>> sends = new LinkedHashMap<>();
             await().pollInterval(Duration.ofMillis(2)).until(() -> {
-                String next = "after " + sends.size(); // some come before it has caught up, some after
+                String next = "after " + sends.size(); // some are sent before the member has caught up, some after
                 sends.put(next, queue.sendAsync(next));
                 return sends.size() >= 100 && cluster.node(1).status().ready();
             });

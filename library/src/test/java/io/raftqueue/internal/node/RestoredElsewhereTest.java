@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup of a running cluster becomes another cluster, while the first one goes on. */
+/** Restores a backup into a new cluster while the original keeps running. */
 @Timeout(180)
 @Tag("slow")
 class RestoredElsewhereTest {
@@ -88,7 +88,7 @@ class RestoredElsewhereTest {
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("is not empty");
         assertThat(target.resolve("mine")).exists();
-        Files.createFile(target.resolve("restoring")); // as a restore that was killed leaves it
+        Files.createFile(target.resolve("restoring")); // the marker that a killed restore leaves
         try (var killed = new ClusterFixture(directory, 1)) {
             assertThatThrownBy(() -> killed.bootstrap()).hasMessageContaining("run \"queue restore\" again");
         }

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** More is sent than the network carries, all the time: that is slow, and it is no reason to answer nobody. */
-@Tag("heavy") // by the clock of a machine that has nothing else to do; LoadSimulationTest plays it without one
+/** Sends continuously exceed the network's bandwidth. They may be slow, but must keep completing. */
+@Tag("heavy") // needs an idle machine; LoadSimulationTest covers this in simulated time
 @Timeout(180)
 class SaturatedNetworkTest {
     private static final long BYTES_PER_SECOND = Long.getLong("mbit", 100) * 125_000;
@@ -57,7 +57,7 @@ class SaturatedNetworkTest {
             for (RaftNode node : nodes) {
                 keepSending(node.queue("q", PayloadCodec.bytes()), acknowledged, over);
             }
-            // Each message goes to the leader, or to a follower, twice at most: a quarter of the rate is little to ask.
+            // A message crosses a link at most twice, so a quarter of the bandwidth is a conservative minimum.
             int few = (int) (5 * BYTES_PER_SECOND / MESSAGE_BYTES / 4);
             Duration patience = Duration.ofSeconds(10); // the network has to fill first
             long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();

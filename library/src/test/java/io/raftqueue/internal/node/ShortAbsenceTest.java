@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A rolling restart beside an old backlog that nobody takes, while others send and take. */
+/** Tests a rolling restart under load with an old, unconsumed backlog. */
 @Tag("campaign")
 class ShortAbsenceTest {
     private static final int BACKLOG = 60;
     private static final int MEGABYTE = 1_000_000;
 
-    /** What came with snapshots. */
+    /** Returns the bytes received with snapshots. */
     private static long carriedBytes(Path directory) throws IOException {
         try (var files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().startsWith("carried-"))

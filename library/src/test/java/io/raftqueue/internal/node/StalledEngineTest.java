@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A node whose raft thread waits, as for a disk that answers no more. */
+/** Tests a node whose Raft thread is blocked, for example by an unresponsive disk. */
 @Timeout(180)
 class StalledEngineTest {
     private final CountDownLatch stalls = new CountDownLatch(1);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whether replicas are equal can be seen from outside: each shows a hash of its state, and the index it is of. */
+/** Each replica reports a hash of its state and the corresponding index, so that operators can compare replicas. */
 @Timeout(180)
 class StateHashTest {
     @TempDir
@@ -48,7 +48,7 @@ class StateHashTest {
         }
     }
 
-    /** Of the newest index, once all have it. */
+    /** Waits until all members report the same hash at the last log index, and returns it. */
     private static String hashOfAllAtOneIndex(ClusterFixture cluster) {
         Set<Map.Entry<String, String>> seen = await().until(
                         () -> {

@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Loopback ports that pass on what comes: so many bytes a second for each connection and direction. */
+/** Forwards loopback ports with a bandwidth limit per connection and direction. */
 final class ThrottledNetwork implements AutoCloseable {
     private static final int PIECE = 16 << 10;
 
@@ -27,10 +27,10 @@ final class ThrottledNetwork implements AutoCloseable {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** What comes to port {@code from} goes to port {@code to}. */
+    /** Forwards port {@code from} to port {@code to}. */
     void pass(int from, int to) throws IOException {
         ServerSocket server = new ServerSocket();
-        server.setReceiveBufferSize(4 * PIECE); // else the kernel takes seconds of traffic at once
+        server.setReceiveBufferSize(4 * PIECE); // otherwise the kernel buffers seconds of traffic
         server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), from), 50);
         open.add(server);
         daemon(() -> {
@@ -78,7 +78,7 @@ final class ThrottledNetwork implements AutoCloseable {
             try {
                 body.run();
             } catch (IOException ended) {
-                // As connections do.
+                // Expected: the connection was closed.
             }
         });
         thread.setDaemon(true);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The trace of a send goes along with its message, by a real tracer. */
+/** Tests that a send's trace context propagates with its message, using a real tracer. */
 @Timeout(60)
 class TracesTest extends CallersOfOneNode {
     private static final String ONE = "0af7651916cd43dd8448eb211c80319c";
@@ -54,7 +54,7 @@ class TracesTest extends CallersOfOneNode {
                 headers -> w3c.extract(Context.root(), headers, GETTER).makeCurrent()));
     }
 
-    /** Does this work in a trace. */
+    /** Runs the work in the given trace. */
     private static void in(String trace, Runnable work) {
         var span = SpanContext.create(trace, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault());
         try (Scope scope = Span.wrap(span).makeCurrent()) {
@@ -97,7 +97,7 @@ class TracesTest extends CallersOfOneNode {
                 .isInstanceOf(KeyReusedException.class);
     }
 
-    /** Members of an earlier release take a retry with another header for another message. */
+    /** Members of an earlier release treat a retry with a different header as a different message. */
     @Test
     void messagesWithKeysHaveNoTraceUntilAllMembersKnowTraces() {
         lone.replica.formatLevel(CommandCodec.SECOND_LEVEL);

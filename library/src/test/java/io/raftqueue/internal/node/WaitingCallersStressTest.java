@@ -19,7 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** Callers that wait, give up, are interrupted and cancelled, while commands stall and time out: nothing lost or doubled. */
+/**
+ * Callers time out, are interrupted and cancel while commands stall and time out. No message may be lost or duplicated.
+ */
 class WaitingCallersStressTest {
     private static final int MESSAGES = 20_000;
 

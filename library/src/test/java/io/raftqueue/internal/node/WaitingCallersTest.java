@@ -23,7 +23,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Who gets which message, and what becomes of messages whose takers have gone. */
+/** Tests which caller receives which message, and what happens to the messages of cancelled callers. */
 class WaitingCallersTest extends CallersOfOneNode {
     @Test
     void anEmptyPollWritesNothingToTheLog() {
@@ -31,7 +31,7 @@ class WaitingCallersTest extends CallersOfOneNode {
         assertThat(replica.takes).hasValue(0);
     }
 
-    /** One entry expires a limited number of messages, and so a take may not reach the one behind them. */
+    /** One entry expires a limited number of messages, so a single take may not reach the message behind them. */
     @Test
     void aPollGetsTheMessageBehindAllThatExpireTogether() {
         var brief = new SendingCommand.Sending(new MessageBody(new byte[1], "text/plain", Map.of(), 0, null), -1, 1);
@@ -127,7 +127,7 @@ class WaitingCallersTest extends CallersOfOneNode {
         assertThat(replica.takes).hasValue(1);
     }
 
-    /** A batch may bring more than this member knows of, and reserves memory for that. */
+    /** A batch may return more messages than this member knows of, and reserves memory for them. */
     @Test
     void aBatchLeavesMemoryToTheCallersOfOtherQueues() {
         RaftQueue<String> other = lone.node.queue("other", PayloadCodec.string());
@@ -142,7 +142,7 @@ class WaitingCallersTest extends CallersOfOneNode {
         assertThat(another.join().messages()).hasSize(1);
     }
 
-    /** What a take found before says nothing of the moment at which the wait ended. */
+    /** An earlier empty take does not prove that the queue is empty when the wait expires. */
     @Test
     void whoWaitedInVainIsToldOfTheEndOfHisWait() {
         queue.send("for another member");
@@ -200,7 +200,7 @@ class WaitingCallersTest extends CallersOfOneNode {
         assertThat(queue.poll()).isEqualTo("late");
     }
 
-    /** A node that was removed from its cluster refuses what is new at once, and can put nothing back any more. */
+    /** A removed node rejects new commands immediately, and can no longer return messages. */
     @Test
     void aRefusedTakeEndsNobodyForWhomAnotherIsUnderWay() {
         queue.send("first");

@@ -24,7 +24,7 @@ import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Handlers that get several messages at once: each message is settled as the handler said. */
+/** Tests batch handlers: each message is settled as the handler decided. */
 @Timeout(60)
 class WorkerBatchesTest extends CallersOfOneNode {
     private static final WorkerOptions ONE = WorkerOptions.of(1);
@@ -137,7 +137,7 @@ class WorkerBatchesTest extends CallersOfOneNode {
         assertThat(handled).containsExactly(List.of("a", "b", "c"), List.of("e"));
     }
 
-    /** Its time may end at any moment, also between the look whether it begins and the request for more. */
+    /** The fill time can expire at any moment, even between checking whether to start and requesting more messages. */
     @Test
     void aBatchBeginsWheneverItsTimeEnds() {
         for (int i = 0; i < 600; i++) {
@@ -159,7 +159,7 @@ class WorkerBatchesTest extends CallersOfOneNode {
             var unused = messages.all().get(1).ackAsync();
             begun.countDown();
         })) {
-            await().until(() -> begun.getCount() == 0 && worker.running() == 0); // it is being settled, over and over
+            await().until(() -> begun.getCount() == 0 && worker.running() == 0); // the settlement is being retried
             replica.leaderless(false);
             awaitAcked(3);
         }
@@ -189,7 +189,7 @@ class WorkerBatchesTest extends CallersOfOneNode {
         assertThat(ended).isEmpty();
     }
 
-    /** Or a thousand of the largest messages would come together, and take all of the heap. */
+    /** Otherwise a thousand maximum-size messages could exhaust the heap. */
     @Test
     void aBatchHasNoMoreBytesThanOneLeaseBrings() {
         try (LoneNode large = new LoneNode(64 << 20, 1 << 20)) {

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A worker that is paused, goes on, or gets another number of handlers. */
+/** Tests pausing, resuming and resizing a worker. */
 @Timeout(60)
 class WorkerControlTest extends CallersOfOneNode {
     private final List<String> handled = new CopyOnWriteArrayList<>();
@@ -52,7 +52,7 @@ class WorkerControlTest extends CallersOfOneNode {
             assertThat(worker.isPaused()).isTrue();
             goOn.release();
             awaitAcked(1);
-            noThread.forEach(Runnable::run); // their messages are not theirs any more
+            noThread.forEach(Runnable::run); // their messages have been released
             assertThat(handled).containsExactly("first", "a");
             assertThat(queue.lease().deliveryCount()).isEqualTo(1);
         }
@@ -74,7 +74,7 @@ class WorkerControlTest extends CallersOfOneNode {
                     Thread.onSpinWait();
                 }
                 worker.pause();
-                while (worker.running() > 0) { // handlers that had begun
+                while (worker.running() > 0) { // handlers that had already started
                     Thread.onSpinWait();
                 }
                 paused.set(true);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever fails around a handler, its message is settled as it said, and its place becomes free again. */
+/** Despite failures around a handler, its message is settled as it decided and its slot is freed. */
 @Timeout(30)
 class WorkerInTroubleTest extends CallersOfOneNode {
     private final List<String> handled = new CopyOnWriteArrayList<>();
@@ -134,7 +134,7 @@ class WorkerInTroubleTest extends CallersOfOneNode {
         }
     }
 
-    /** As a thread pool does that discards what it has no thread for. */
+    /** Simulates a thread pool with a discard policy. */
     @Test
     void aMessageThatGetsNoThreadIsGivenBack() {
         queue.send("patience");
@@ -156,7 +156,7 @@ class WorkerInTroubleTest extends CallersOfOneNode {
         assertThat(handled).containsExactly("patience");
     }
 
-    /** As a thread pool does whose policy is that its caller runs what it has no thread for. */
+    /** Simulates a thread pool with a caller-runs policy. */
     @Test
     void aHandlerThatRunsInTheThreadOfTheWorkerHoldsUpNoOther() throws Exception {
         queue.sendAll(List.of("a", "b"));
@@ -204,12 +204,12 @@ class WorkerInTroubleTest extends CallersOfOneNode {
         worker.close();
         interrupted.await();
         worker.close();
-        queue.close(); // as at the end of a try with both
+        queue.close(); // as when a try-with-resources closes both
         goOn.countDown();
         assertThat(cleanedUp.get(20, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** The work was cut off, whether the handler sets the flag again, as textbooks say, or only logs and returns. */
+    /** The work is incomplete, whether the handler restores the interrupt flag or just returns. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void whatAnInterruptedHandlerReturnsFromIsNotDone(boolean politely) throws Exception {
@@ -250,7 +250,7 @@ class WorkerInTroubleTest extends CallersOfOneNode {
         await().until(() -> worker.running() == 0);
     }
 
-    /** As {@code shutdownNow()} of the program's own executor does it. */
+    /** Simulates {@code shutdownNow()} on the application's executor. */
     @Test
     void whatReturnsWithItsInterruptStillSetHasFailed() throws Exception {
         queue.configure(settings -> settings.retryDelay(Duration.ZERO));

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Workers of every kind, whose handlers end in every way, are paused, resized, closed and replaced at any moment. In the end every
- * message was handled to its end once, and no place is taken.
+ * Randomly pauses, resizes, closes and replaces workers whose handlers finish in every possible way. Every message must
+ * be completed exactly once, and no slot may leak.
  */
 @Tag("campaign")
 class WorkerStressTest extends CallersOfOneNode {

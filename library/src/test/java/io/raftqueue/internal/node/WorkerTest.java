@@ -49,12 +49,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Handlers get messages one by one, and what they did not finish comes again. */
+/** Tests single-message handlers and the redelivery of unfinished messages. */
 @Timeout(180)
 @ParameterizedClass
 @EnumSource(Way.class)
 class WorkerTest {
-    /** The shortest there is. */
+    /** The minimum lease. */
     private static final Duration LEASE = Duration.ofSeconds(1);
 
     private final Way way;
@@ -77,7 +77,7 @@ class WorkerTest {
         return IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
     }
 
-    /** Works until the lease would be over if nobody extended it; gives whether it lasted all the time. */
+    /** Blocks until the lease would have expired without an extension. Returns whether it stayed valid throughout. */
     private static boolean outlastItsLease(Delivery<String> delivery) {
         long ends = System.nanoTime() + delivery.leaseRemaining().toNanos();
         var lasts = new AtomicBoolean(true);
@@ -88,7 +88,7 @@ class WorkerTest {
         return lasts.get();
     }
 
-    /** Until a close has begun elsewhere, which nobody subscribes after. */
+    /** Waits until another thread has started closing, after which subscriptions are rejected. */
     private static void awaitClosing(RaftQueue<String> queue) {
         await().untilAsserted(() ->
                 assertThatThrownBy(() -> queue.subscribe(1, delivery -> {})).isInstanceOf(ClosedException.class));
@@ -117,7 +117,7 @@ class WorkerTest {
         }
     }
 
-    /** Or each handler would wait for two commits a message. */
+    /** Otherwise each handler would wait for two commits per message. */
     @Test
     void theNextMessageIsLeasedWhileTheLastIsAcknowledged() {
         queue.sendAll(messages(2));
@@ -306,7 +306,7 @@ class WorkerTest {
 
     @Test
     void workersWaitUntilAllMembersKnowLeases() {
-        way.needsMember("a client speaks only to clusters whose members all know its commands");
+        way.needsMember("a client requires that all members support its commands");
         lone.replica.formatLevel(1);
         queue.send("early");
         try (Worker worker = queue.subscribe(1, delivery -> handled.add(delivery.payload()))) {
@@ -334,7 +334,8 @@ class WorkerTest {
     void handlersOfTwoWorkersMayCloseAtTheSameTime() throws Exception {
         WorkerOptions patient = WorkerOptions.of(1).drain(Duration.ofMinutes(3));
         RaftQueue<String> other = lone.queue("mails", PayloadCodec.string());
-        for (RaftQueue<String> second : List.of(other, queue)) { // at first each closes the queue of the other
+        for (RaftQueue<String> second :
+                List.of(other, queue)) { // in the first round each handler closes the other's queue
             CyclicBarrier both = new CyclicBarrier(2);
             CountDownLatch closed = new CountDownLatch(2);
             RaftQueue<String> one = lone.queue();
@@ -365,7 +366,7 @@ class WorkerTest {
             outlastItsLease(delivery);
             handled.add(delivery.payload());
         })) {
-            await().until(() -> worker.running() == 0 && !handled.isEmpty()); // it is being settled, over and over
+            await().until(() -> worker.running() == 0 && !handled.isEmpty()); // the settlement is being retried
             lone.replica.leaderless(false);
             await().until(() -> lone.node.queueStats("orders").acked() == 1);
             await().until(() -> worker.running() == 0);
@@ -384,7 +385,7 @@ class WorkerTest {
                 handled.add(delivery.payload());
             }
         })) {
-            for (String message : messages(10)) { // at any time between two looks of the worker
+            for (String message : messages(10)) { // at varying times between two of the worker's lease checks
                 queue.send(message);
                 Delivery<String> last = begun.take();
                 await().until(() -> last.leaseRemaining().toMillis() < 900);
@@ -456,7 +457,7 @@ class WorkerTest {
         assertThat(handled).containsExactly("after");
     }
 
-    /** On a thread of the library, the next handler would see the interrupt of the last one. */
+    /** On a library thread, the next handler could otherwise see the previous handler's interrupt. */
     @Test
     void noHandlerSeesTheInterruptOfAnother() {
         queue.sendAll(messages(20));
@@ -583,7 +584,7 @@ class WorkerTest {
             throw new OutOfMemoryError("unable to create native thread");
         });
         task.run();
-        lone.replica.heldCommands(); // the engine has passed on what it had
+        lone.replica.heldCommands(); // waits for the engine's pending tasks
         readers.setThreadFactory(able);
     }
 
@@ -597,7 +598,7 @@ class WorkerTest {
         }
     }
 
-    /** The second message is not at hand, so a thread has to read it. */
+    /** The second message is not cached, so a reader thread is needed. */
     @Test
     void callersAreServedAfterAMomentWithoutThreads() throws Exception {
         queue.sendAll(List.of("a", "b", "c"));
@@ -631,7 +632,7 @@ class WorkerTest {
 
     @Test
     void whoWaitsForAWorkerHearsThatTheNodeFailed() {
-        way.needsMember("a client goes on with another node");
+        way.needsMember("a client fails over to another node");
         try (Worker worker = queue.subscribe(1, delivery -> {})) {
             lone.replica.fail(new IllegalStateException("disk"));
             assertThatThrownBy(worker::join)
@@ -640,7 +641,7 @@ class WorkerTest {
         }
     }
 
-    /** SIGTERM, which ends a program while it waits for its worker. */
+    /** Sends SIGTERM while the program is joining its worker. */
     @Test
     void aProgramThatIsToldToStopFinishesWhatItHandles(@TempDir Path directory) throws Exception {
         way.needsMember("the program has a node of its own");
@@ -675,7 +676,7 @@ class WorkerTest {
         }
     }
 
-    /** A handler that ends the JVM never returns. Programs close their node in a shutdown hook, as Spring does. */
+    /** A handler that exits the JVM never returns. Programs close their node in a shutdown hook, as Spring does. */
     @Test
     void aHandlerMayEndTheProgram(@TempDir Path directory) throws Exception {
         way.needsMember("the program has a node of its own");
