@@ -23,12 +23,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Clients of all three nodes, on each of them two that send and six that take and mostly wait. They hold the nodes to what
- * a stop in good order promises: a call is answered, and the answer is true. So nothing is excused for the checker: what
- * was refused or cut off was not applied, and no outcome is unknown.
+ * Two producers and six mostly long-polling consumers on each of three nodes. They verify the graceful shutdown
+ * guarantee that every call gets an accurate response. The checker therefore makes no allowances: a rejected or
+ * interrupted call was not applied, and no outcome is unknown.
  */
 final class WaitingClients implements Closeable {
-    /** More than are needed: the queue is mostly empty, and many wait for each message. */
+    /** More than needed, so that the queue is mostly empty and many consumers wait for each message. */
     private static final int TAKERS = 6;
 
     private static final int SENDERS = 2;
@@ -46,14 +46,14 @@ final class WaitingClients implements Closeable {
             "POST /queues/default/receive?max=3");
     private static final Pattern NUMBER = Pattern.compile("\"content\":\"([0-9]+)\"");
 
-    /** A call of a client, and when it was begun. */
+    /** A client call and its start time. */
     record Call(int node, String request, long called) {}
 
-    /** A call whose connection ended in place of an answer. */
+    /** A call whose connection closed before the response. */
     record CutOff(Call call, long ended, IOException how) {
-        /** The times as seen from {@code moment}. */
+        /** Describes the call with times relative to {@code moment}. */
         String seenFrom(long moment) {
-            return "%s, begun %d ms and ended %d ms after: %s"
+            return "%s, started at %d ms and ended at %d ms: %s"
                     .formatted(call, (call.called() - moment) / 1_000_000, (ended - moment) / 1_000_000, how);
         }
     }
@@ -95,7 +95,7 @@ final class WaitingClients implements Closeable {
         void run(Client client) throws IOException, InterruptedException;
     }
 
-    /** One connection to one node, used for one call after the other. */
+    /** One connection to one node, used for sequential calls. */
     private final class Client {
         private final int node;
         private final Random random;
@@ -124,7 +124,7 @@ final class WaitingClients implements Closeable {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             } catch (IOException | RuntimeException e) {
-                complaints.add("a client of " + SeedCluster.id(node) + " ended: " + e);
+                complaints.add("a client of " + SeedCluster.id(node) + " failed: " + e);
             }
         }
 
@@ -167,13 +167,13 @@ final class WaitingClients implements Closeable {
             }
         }
 
-        /** Null if there was none: the node is away, or has gone meanwhile. */
+        /** Makes the call and returns the response, or null if the node is down or went down during the call. */
         private Answer answer(Call call, String body) {
             String[] request = call.request().split(" ");
             try {
                 if (stopsSeen != stops.get(node)) {
                     stopsSeen = stops.get(node);
-                    connection.close(); // of a node that has gone: it would only be found broken
+                    connection.close(); // the node has stopped, so the connection is stale
                 }
                 return connection.exchange(request[0], request[1], body, PATIENCE_MILLIS);
             } catch (NotConnectedException e) {
@@ -186,7 +186,7 @@ final class WaitingClients implements Closeable {
 
         private void refused(Call call, Answer answer) throws InterruptedException {
             if (answer.status() != 503 || !answer.body().contains("\"urn:raftqueue:not-applied:")) {
-                complaints.add(call + " was answered " + answer);
+                complaints.add(call + " returned " + answer);
             }
             pause(PAUSE_MILLIS);
         }
@@ -206,17 +206,17 @@ final class WaitingClients implements Closeable {
         }
     }
 
-    /** Nobody sends, or all send again. */
+    /** Pauses or resumes all producers. */
     void quiet(boolean quiet) {
         this.quiet = quiet;
     }
 
-    /** The node has gone: its clients do not use their connections to it again. */
+    /** Records that the node has stopped, so that its clients discard their connections. */
     void gone(int node) {
         stops.incrementAndGet(node);
     }
 
-    /** Waits until this node has stored or answered so many more sends and takes. */
+    /** Waits until this node has served this many more sends and takes. */
     void awaitServed(int node, int calls, String story) {
         int before = served.get(node);
         await(calls + " calls served, " + story)
@@ -225,7 +225,7 @@ final class WaitingClients implements Closeable {
                 .until(() -> served.get(node) >= before + calls);
     }
 
-    /** Takes that this node works at, begun so long ago. */
+    /** Returns the number of takes of at least this age in flight at this node. */
     long takesUnderWay(int node, long ageNanos) {
         long latest = System.nanoTime() - ageNanos;
         return takesUnderWay.stream()
@@ -233,7 +233,7 @@ final class WaitingClients implements Closeable {
                 .count();
     }
 
-    /** The calls that were cut off since the last time. */
+    /** Returns the calls that were interrupted since the previous invocation. */
     List<CutOff> cutOff() {
         var calls = new ArrayList<CutOff>();
         for (CutOff call = cutOff.poll(); call != null; call = cutOff.poll()) {
@@ -242,7 +242,7 @@ final class WaitingClients implements Closeable {
         return calls;
     }
 
-    /** Ends the clients, takes out everything that waits, and says what is wrong; empty when nothing is. */
+    /** Stops the clients, drains the queue and returns the violations found. */
     List<String> verdictsAfterDraining(int node) throws IOException, InterruptedException {
         stopSending.countDown();
         join(senders);
@@ -270,7 +270,7 @@ final class WaitingClients implements Closeable {
         }
     }
 
-    /** Without waiting: their nodes are gone. */
+    /** Stops the clients without waiting for them, because their nodes are gone. */
     @Override
     public void close() {
         stopSending.countDown();

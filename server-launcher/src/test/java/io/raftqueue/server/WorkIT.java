@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code queue work}, whose commands, workers and nodes end in every way that a night has. */
+/** Tests {@code queue work} while its commands, workers and nodes terminate in every way that occurs in production. */
 @Tag("campaign")
 class WorkIT {
     @RegisterExtension
@@ -126,7 +126,7 @@ class WorkIT {
         await("the first signal")
                 .atMost(NodeProcess.SOON)
                 .until(() -> worker.err().stream().anyMatch(line -> line.contains("waiting for 3 running")));
-        Thread.sleep(600); // sooner it would count as the same
+        Thread.sleep(600); // an earlier signal would count as a repeat of the first
         process.destroy();
 
         assertThat(worker.awaitExit()).isZero();
@@ -136,7 +136,7 @@ class WorkIT {
     }
 
     private void awaitEnded() {
-        await("the commands have ended")
+        await("the commands have exited")
                 .atMost(NodeProcess.SOON)
                 .until(() -> said("endless").stream()
                         .noneMatch(pid -> ProcessHandle.of(Long.parseLong(pid))
@@ -166,7 +166,7 @@ class WorkIT {
 
         terminal.kill();
 
-        await("its message is done")
+        await("the message is acknowledged")
                 .atMost(NodeProcess.SOON)
                 .until(() -> figures("last").path("acked").asInt() == 1);
         assertThat(said("last-ended")).hasSize(1);
@@ -176,13 +176,16 @@ class WorkIT {
         send("late", 1);
         NodeProcess worker = processes.start(line("late", 1, "endless.sh").replace(" -- ", " --timeout=1s -- "));
 
-        await("it is delivered again")
+        await("the message is redelivered")
                 .atMost(NodeProcess.SOON)
                 .until(() -> figures("late").path("redelivered").asInt() > 0);
         assertThat(worker.terminate()).isZero();
     }
 
-    /** By SIGTERM; a process that Java destroys loses its last words. */
+    /**
+     * Stops the command with SIGTERM through its handle, because {@link Process#destroy} would discard its final
+     * output.
+     */
     private static int stopped(NodeProcess command) throws InterruptedException {
         ProcessHandle.of(command.pid()).ifPresent(ProcessHandle::destroy);
         return command.awaitExit();

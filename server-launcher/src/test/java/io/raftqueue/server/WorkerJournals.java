@@ -14,24 +14,27 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What {@link WorkerProcess}es were given, and whether a queue may do that while they are killed. Deliveries are compared by
- * the log entries that leased them, which their receipts name: so it does not matter when an answer arrived.
+ * Checks the deliveries that {@link WorkerProcess}es recorded while they were being killed. Deliveries are ordered by
+ * the log entry that leased them, taken from the receipt, so the arrival time of a response does not matter.
  *
- * <p>A message may be leased for a worker that is killed before it has the answer. The node then releases the message: it is
- * ready again in its old place, that delivery does not count, and later messages may have left meanwhile. So a first
- * delivery may come late, but no more of them than were released, and no more than killed workers asked for.
+ * <p>A message may be leased for a worker that is killed before it gets the response. The node then releases the
+ * message: it returns to its old position, that delivery does not count, and later messages may have been delivered in
+ * the meantime. So first deliveries may be late, but no more of them than were released, and no more than killed
+ * workers had requested.
  */
 final class WorkerJournals {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int NO_ANSWER = 0;
 
-    /** By message, then by the entry that leased it. */
+    /** Indexed by message id, then by the log entry that leased it. */
     private final Map<Long, TreeMap<Long, Delivery>> deliveries = new HashMap<>();
 
-    /** Requests that failed: a message may have been leased for them and released. */
+    /** The number of failed requests, for each of which a message may have been leased and released. */
     private int failed;
 
-    /** @param answer to its ack: the status, or {@link #NO_ANSWER} if the worker was killed before */
+    /**
+     * @param ackStatus the status of its ack, or {@link #NO_RESPONSE} if the worker was killed first
+     */
     private record Delivery(int count, int answer) {}
 
     void read(Path journal) throws IOException {
@@ -63,11 +66,11 @@ final class WorkerJournals {
     }
 
     /**
-     * What is wrong with the deliveries of some messages, of which nothing is left in the queue.
+     * Returns the violations in the deliveries of the given messages, none of which is still in the queue.
      *
-     * @param sent their ids, in the order of the sends
-     * @param leases how often the queue leased one of them
-     * @param unanswered the most requests for a message that killed workers had no answer to
+     * @param sent the message ids, in send order
+     * @param leases the total number of leases of these messages
+     * @param unanswered the maximum number of lease requests that killed workers had in flight
      */
     List<String> verdicts(List<Long> sent, long leases, int unanswered) {
         List<String> verdicts = new ArrayList<>();
@@ -84,10 +87,10 @@ final class WorkerJournals {
             Delivery last = all.lastEntry().getValue();
             released -= last.count;
             if (last.answer != NO_ANSWER && last.answer != 204) {
-                verdicts.add("lost: nobody acknowledged message " + id + ": " + all);
+                verdicts.add("lost: no worker acknowledged message " + id + ": " + all);
             }
             if (all.headMap(all.lastKey()).values().stream().anyMatch(before -> before.answer == 204)) {
-                verdicts.add("doubled: message " + id + " came again after its ack: " + all);
+                verdicts.add("doubled: message " + id + " was redelivered after its ack: " + all);
             }
             if (all.firstEntry().getValue().count == 1) {
                 if (all.firstKey() > nextLeased) {
@@ -100,8 +103,8 @@ final class WorkerJournals {
             verdicts.add("order: messages " + late + " came after later ones, and only " + released + " were released");
         }
         if (released > unanswered + failed) {
-            verdicts.add(
-                    "order: " + released + " messages were released, and killed workers had asked for " + unanswered);
+            verdicts.add("order: " + released + " messages were released, but killed workers had requested only "
+                    + unanswered);
         }
         return verdicts;
     }

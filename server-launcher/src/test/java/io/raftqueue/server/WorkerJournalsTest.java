@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Three messages, and at most one request that a killed worker had no answer to. */
+/** Each case has three messages and at most one request that a killed worker had in flight. */
 class WorkerJournalsTest {
     private static final int ACKED = 204;
     private static final int KILLED = 0;

@@ -12,11 +12,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A process whose threads lease and acknowledge over HTTP until it is killed. Each thread has a journal, a file of its own: it
- * writes down every answer before it goes on, so the file has it after kill -9, too. {@link WorkerJournals} reads them.
+ * A process whose threads lease and acknowledge messages over HTTP until it is killed. Each thread writes every
+ * response to its own journal file before it continues, so the journal survives kill -9. {@link WorkerJournals} reads
+ * the journals.
  */
 final class WorkerProcess {
-    /** From this status on, an ack is repeated: it may not have been done. */
+    /** An ack with this status or higher may not have been applied, and is retried. */
     static final int REPEATED = 429;
 
     private static final int PATIENCE_MILLIS = 60_000;
@@ -32,7 +33,7 @@ final class WorkerProcess {
         this.journal = new FileOutputStream(journal.toFile());
     }
 
-    /** The path of the queue, how the names of the journals begin, and the node of each thread. */
+    /** Arguments: the queue's path, the prefix of the journal names, and the node of each thread. */
     public static void main(String[] arguments) throws IOException {
         for (int i = 2; i < arguments.length; i++) {
             var worker = new WorkerProcess(arguments[0], arguments[i], Path.of(arguments[1] + "-" + i));

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The Java client beside that of RabbitMQ, each at the leader of three processes that fsync: messages of 100 bytes that are sent
- * and confirmed one by one, then handled and acknowledged one by one.
+ * Compares the Java client with RabbitMQ's, each connected to the leader of three processes that fsync. Messages of 100
+ * bytes are sent and confirmed individually, then handled and acknowledged individually.
  */
 @Tag("benchmark")
 final class BesideRabbitIT {
@@ -45,8 +45,7 @@ final class BesideRabbitIT {
                         .to(cluster.leader().toString())
                         .open()) {
             RaftQueue<byte[]> queue = client.queue("benchmark", PayloadCodec.bytes());
-            // A JVM needs many more messages to get warm, and would spend its time to warm up in the turns of the
-            // other.
+            // The JVM needs many more messages to warm up, and would otherwise compile during RabbitMQ's turns.
             Turns.warmUp(turns -> {
                 sends(64, () -> queue.sendAsync(PAYLOAD));
                 sends(256, () -> queue.sendAsync(PAYLOAD));
@@ -55,7 +54,7 @@ final class BesideRabbitIT {
             Turns.beside("RabbitMQ " + rabbit.version(), turns -> {
                 for (int window : new int[] {64, 256}) {
                     turns.note(
-                            "sends, " + window + " under way",
+                            "sends, " + window + " in flight",
                             sends(window, () -> queue.sendAsync(PAYLOAD)),
                             sends(window, () -> rabbit.send(PAYLOAD)));
                 }
@@ -72,7 +71,7 @@ final class BesideRabbitIT {
         return Load.run(window, COUNT, send).perSecond();
     }
 
-    /** Handles what both windows have sent. */
+    /** Consumes the messages sent with both window sizes, and returns the rate. */
     private static double works(Subscriber subscriber) throws Exception {
         var left = new CountDownLatch(2 * COUNT);
         long began = System.nanoTime();

@@ -11,13 +11,13 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** Connections that each repeat one request. One thread serves them all, to leave the processors to the server. */
+/** Connections that each repeat one request. A single thread drives them all, to leave the processors to the server. */
 final class HttpLoad {
     private static final String LENGTH = "Content-Length: ";
 
     private HttpLoad() {}
 
-    /** Answers a second. Throws at one that is no success. */
+    /** Returns the responses per second. Throws if any response is not a success. */
     static double perSecond(HostPort server, int connections, String request, Duration time) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocateDirect(request.length()).put(request.getBytes(StandardCharsets.US_ASCII));
         try (Selector selector = Selector.open()) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends of 100 bytes by 64 connections to the leader of three processes, a request for each. */
+/** Measures 100-byte sends, one per request, over 64 connections to the leader of three processes. */
 @Tag("benchmark")
 final class HttpRatesIT {
     private static final String LIVE = "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n";

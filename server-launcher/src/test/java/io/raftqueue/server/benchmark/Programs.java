@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Processes that end together, with their children. Each writes to a file of its name. */
+/** A group of processes that are killed together with their children. Each logs to a file named after it. */
 final class Programs implements AutoCloseable {
     private final Path directory;
     private final List<Process> started = new ArrayList<>();

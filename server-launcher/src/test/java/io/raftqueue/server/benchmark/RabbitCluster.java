@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** Three nodes of RabbitMQ on loopback, with one quorum queue, and a client at the leader of that queue. */
+/** Three RabbitMQ nodes on loopback with one quorum queue, and a client connected to that queue's leader. */
 final class RabbitCluster implements AutoCloseable {
     private static final String QUEUE = "benchmark";
 
@@ -30,7 +30,9 @@ final class RabbitCluster implements AutoCloseable {
     private final Channel sends;
     private final ConcurrentNavigableMap<Long, CompletableFuture<Void>> unconfirmed = new ConcurrentSkipListMap<>();
 
-    /** @param bin has {@code rabbitmq-server} and {@code epmd} */
+    /**
+     * @param bin the directory with {@code rabbitmq-server} and {@code epmd}
+     */
     RabbitCluster(Path directory, Path bin) throws IOException, TimeoutException {
         programs = new Programs(directory);
         try {
@@ -46,7 +48,7 @@ final class RabbitCluster implements AutoCloseable {
                     false,
                     Map.of("x-queue-type", "quorum", "x-queue-leader-locator", "client-local"));
             sends.confirmSelect();
-            await("a copy of the queue on each node").until(() -> copies(directory) == 3);
+            await("a replica of the queue on each node").until(() -> copies(directory) == 3);
         } catch (IOException | TimeoutException | RuntimeException e) {
             programs.close();
             throw e;
@@ -57,7 +59,7 @@ final class RabbitCluster implements AutoCloseable {
                         answered(number, several, send -> send.completeExceptionally(new IOException("refused"))));
     }
 
-    /** One after the other, so that each joins the first. Returns their ports for clients. */
+    /** Starts the nodes in sequence, so that each joins the first. Returns their client ports. */
     private List<Integer> start(Path directory, Path bin) throws IOException {
         String names = Integer.toString(FreePorts.one());
         programs.start("epmd", Map.of(), bin.resolve("epmd").toString(), "-address", "127.0.0.1", "-port", names);
@@ -95,7 +97,7 @@ final class RabbitCluster implements AutoCloseable {
         return ports;
     }
 
-    /** Each has a directory that is named after the virtual host and the queue. */
+    /** Counts the replicas, each of which has a directory named after the virtual host and the queue. */
     private static long copies(Path directory) throws IOException {
         try (var found = Files.find(
                 directory, 5, (file, is) -> file.getFileName().toString().startsWith("2F_BEN"))) {
@@ -114,7 +116,7 @@ final class RabbitCluster implements AutoCloseable {
         return String.valueOf(connection.getServerProperties().get("version"));
     }
 
-    /** Completes when the message is confirmed. For one thread. */
+    /** Sends a message; the future completes when it is confirmed. Not thread-safe. */
     CompletableFuture<Void> send(byte[] payload) {
         var confirmed = new CompletableFuture<Void>();
         unconfirmed.put(sends.getNextPublishSeqNo(), confirmed);
@@ -126,7 +128,9 @@ final class RabbitCluster implements AutoCloseable {
         return confirmed;
     }
 
-    /** Acknowledges each message by itself, with so many unacknowledged at most, until the result is closed. */
+    /**
+     * Consumes with the given prefetch limit and acknowledges each message individually, until the result is closed.
+     */
     AutoCloseable consume(int atOnce, Runnable handler) throws IOException {
         Channel channel = connection.createChannel();
         channel.basicQos(atOnce);

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three nodes as the script {@code queue} starts them. {@code -Dbenchmark.script=FILE} takes that of another checkout. */
+/**
+ * Three nodes started by the {@code queue} script. {@code -Dbenchmark.script=FILE} selects the script of another
+ * checkout.
+ */
 final class ShippedCluster implements AutoCloseable {
     private static final String SCRIPT = Path.of(System.getProperty("benchmark.script", "queue"))
             .toAbsolutePath()
@@ -37,7 +40,7 @@ final class ShippedCluster implements AutoCloseable {
         }
     }
 
-    /** The HTTP address of the leader, when all nodes are ready. */
+    /** Waits until all nodes are ready and returns the leader's HTTP address. */
     HostPort leader() throws IOException, InterruptedException {
         for (HostPort node : http) {
             await().atMost(NodeProcess.SOON)

@@ -1,2 +1,5 @@
-/** Rates of the jar as it is shipped, each as a ratio to something else in the same run. They run only by name. */
+/**
+ * Throughput benchmarks of the shipped jar, each reported as a ratio to a baseline from the same run. They run only
+ * when selected by name.
+ */
 package io.raftqueue.server.benchmark;

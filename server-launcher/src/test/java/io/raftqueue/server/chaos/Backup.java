@@ -18,9 +18,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A backup by the server's page: the directory of each member, copied while that member was stopped. It is restored as a
- * second cluster in a network of its own, where the addresses are the same. What was acknowledged before the first member
- * was stopped is there, byte for byte and in order; of what came later there is no message without those before it.
+ * A backup made as the server manual describes: each member's directory is copied while that member is stopped. It is
+ * restored as a second cluster in a separate network with the same addresses. Messages acknowledged before the first
+ * member was stopped must be present, intact and in order; later messages must form a prefix of those sent.
  */
 final class Backup implements AutoCloseable {
     private static final int BEFORE = 30;
@@ -35,7 +35,7 @@ final class Backup implements AutoCloseable {
     private final List<Place> originals = new ArrayList<>();
     private final List<Path> copies = new ArrayList<>();
     private final List<Place> restored = new ArrayList<>();
-    /** By one sender, in this order. */
+    /** Acknowledged messages of a single sender, in send order. */
     private final List<String> acknowledged = new ArrayList<>();
 
     private final Set<String> unknown = new HashSet<>();
@@ -52,7 +52,7 @@ final class Backup implements AutoCloseable {
         this.first = random.nextInt(1_000_000) * 1_000L;
     }
 
-    /** Sends what must be in it, and goes on sending. */
+    /** Sends the messages that the backup must contain, then keeps sending in the background. */
     void begin() throws InterruptedException {
         cluster.await("messages for the backup", Duration.ofSeconds(60), () -> {
             send();
@@ -89,7 +89,10 @@ final class Backup implements AutoCloseable {
         copies.add(copy);
     }
 
-    /** The newest copies, of just a majority of the members, and the others empty: as the manual says. */
+    /**
+     * Restores the newest copies on a bare majority of the members and starts the others empty, as the manual
+     * describes.
+     */
     void restore(Duration patience) throws IOException, InterruptedException {
         copied = true;
         sender.join();
@@ -135,7 +138,7 @@ final class Backup implements AutoCloseable {
 
     private String readiness() {
         return restored.stream()
-                .map(place -> place + (place.isRunning() ? " " + place.readiness() : " ended: " + place.process()))
+                .map(place -> place + (place.isRunning() ? " " + place.readiness() : " exited: " + place.process()))
                 .toList()
                 .toString();
     }
@@ -143,19 +146,19 @@ final class Backup implements AutoCloseable {
     private void verify(Path copy) throws InterruptedException {
         try (NodeProcess command = NodeProcess.start(run.getParent(), "log verify " + copy, Launch.plain())) {
             if (command.awaitExit(Duration.ofSeconds(60)) != 0) {
-                throw new NotRecoveredException("a copy is not whole: " + command);
+                throw new NotRecoveredException("a copy is damaged: " + command);
             }
         }
     }
 
-    /** Takes all that is in this cluster, and compares. */
+    /** Drains the backup's queue in this cluster and compares it with what was sent. */
     private void check(String which, Place place, int least) throws IOException {
         List<String> found = new ArrayList<>();
         List<String> some;
         do {
             Answer answer = place.ask("POST", queue + "/receive?max=100", PATIENCE_MILLIS);
             if (answer.status() != 200 && answer.status() != 204) {
-                throw new NotRecoveredException("the " + which + " cluster answers " + answer);
+                throw new NotRecoveredException("the " + which + " cluster responded with " + answer);
             }
             some = Texts.in(answer);
             found.addAll(some);
@@ -168,7 +171,7 @@ final class Backup implements AutoCloseable {
         log.say("  %s: %d of %d messages, %d before the copies"
                 .formatted(which, known.size(), acknowledged.size(), BEFORE));
         if (!right) {
-            throw new NotRecoveredException("%s: of %d messages, the first %d of which must be there, there are %d: %s"
+            throw new NotRecoveredException("%s: of %d messages, the first %d are required, but found %d: %s"
                     .formatted(
                             which,
                             acknowledged.size(),
@@ -178,7 +181,7 @@ final class Backup implements AutoCloseable {
         }
     }
 
-    /** The common queue of the other clients. */
+    /** Checks that the queue shared by the other clients has no duplicates. */
     private static void findsNothingTwice(Place place) throws IOException {
         Set<String> values = new HashSet<>();
         Answer answer;
@@ -187,7 +190,7 @@ final class Backup implements AutoCloseable {
             Matcher value = VALUE.matcher(answer.body());
             while (value.find()) {
                 if (!values.add(value.group(1))) {
-                    throw new NotRecoveredException("twice in the restored cluster: " + value.group(1));
+                    throw new NotRecoveredException("duplicate in the restored cluster: " + value.group(1));
                 }
             }
         } while (answer.status() == 200);

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The part of a start line that says how a member begins. It stays in the line: on a directory with data nothing of it is
- * needed any more.
+ * The part of a command line that determines how a member bootstraps or joins. It stays on the command line, but is not
+ * needed once the directory has data.
  *
- * @param flag of the jar
- * @param named the Raft addresses in it
+ * @param flag the flag for the jar
+ * @param raftAddresses the Raft addresses of the members that it refers to
  */
 record Begin(String flag, List<String> named) {
-    /** A new cluster. */
+    /** Bootstraps a new cluster. */
     static final Begin LEADER = new Begin("-leader", List.of());
 
-    /** Waits to be brought in by hand. */
+    /** Waits to be added by an operator. */
     static final Begin WAITING = new Begin("", List.of());
 
     static Begin through(Place member) {
@@ -30,12 +30,12 @@ record Begin(String flag, List<String> named) {
                 members.stream().map(Place::raftAddress).toList());
     }
 
-    /** Whether an empty directory would find its cluster by this. */
+    /** Whether a node with an empty directory would find one of these members. */
     boolean leadsToOneOf(Collection<Place> members) {
         return members.stream().anyMatch(member -> named.contains(member.raftAddress()));
     }
 
-    /** The same for a program that embeds the library, which joins at a Raft address. */
+    /** Returns the equivalent flag for a program that embeds the library, which joins through a Raft address. */
     String ofProgram() {
         return flag.startsWith("-paddr=") ? "-join=" + named.get(0) : flag;
     }

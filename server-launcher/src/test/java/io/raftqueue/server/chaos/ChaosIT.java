@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Real processes, in network namespaces where root allows, under faults of many kinds, with HTTP and Java clients on every
- * node: the whole history is what a FIFO queue would give. Two minutes here;
- * {@code -Dchaos.minutes=60 -Dchaos.seed=7 -Dchaos.nodes=5 -Dit.test=ChaosIT} for the long form. What happens can be read
- * in {@code chaos.log} while it runs.
+ * Runs real processes, in network namespaces if run as root, under many kinds of faults, with HTTP and Java clients on
+ * every node. The whole history must be valid for a FIFO queue. Runs for two minutes by default; use
+ * {@code -Dchaos.minutes=60 -Dchaos.seed=7 -Dchaos.nodes=5 -Dit.test=ChaosIT} for a long run. Follow the progress in
+ * {@code chaos.log}.
  */
 @Tag("campaign")
 class ChaosIT {
@@ -47,11 +47,11 @@ class ChaosIT {
                 .as("seed %d; logs and data are in %s", settings.seed(), directory)
                 .isEmpty();
         assertThat(report.invalid())
-                .as("INVALID, seed %d: it shows nothing", settings.seed())
+                .as("INVALID, seed %d: the run is inconclusive", settings.seed())
                 .isEmpty();
     }
 
-    /** All, unless some are named, as {@code MOVE,KILL_LEADER}. */
+    /** Parses a list such as {@code MOVE,KILL_LEADER}; an empty list selects all kinds. */
     private static Set<FaultKind> kinds(String names) {
         return names.isEmpty()
                 ? EnumSet.allOf(FaultKind.class)

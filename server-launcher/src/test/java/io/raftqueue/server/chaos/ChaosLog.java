@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
-/** What happened when, readable while the run goes on. */
+/** A timestamped event log that can be read during the run. */
 final class ChaosLog {
     private final Path file;
     private final long began = System.nanoTime();
@@ -28,7 +28,7 @@ final class ChaosLog {
                 "%3d:%02d.%03d %s%n".formatted(since.toMinutes(), since.toSecondsPart(), since.toMillisPart(), text));
     }
 
-    /** Beside the log, for what is too long for it. */
+    /** Appends text that is too long for the log to a file next to it. */
     void keep(String name, String text) {
         append(file.resolveSibling(name), text + System.lineSeparator());
     }

@@ -23,23 +23,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** One run from the empty directories to the report: faults one after the other while clients are at work on every node. */
+/** One run, from empty directories to the report: injects faults one after another while clients use every node. */
 final class ChaosRun {
     private static final int HTTP_SENDS_PER_SECOND = 215;
     private static final int JAVA_SENDS_PER_SECOND = 25;
     private static final Duration RECOVERY = Duration.ofSeconds(120);
-    /** Without any acknowledgement while members are restarted one after the other: an election, on a busy machine. */
+    /**
+     * The maximum time without an acknowledgement during a rolling restart, enough for an election on a busy machine.
+     */
     private static final long LONGEST_GAP_MILLIS = 15_000;
 
     /**
-     * What kind of run.
+     * The settings of a run.
      *
-     * @param minutes at least; a run goes on, up to three times as long, until it has seen enough to be valid
-     * @param kinds of faults that may come
-     * @param tls whether members and clients speak TLS, and clients have a token
+     * @param minutes the minimum duration; a run continues for up to three times as long until it has enough coverage
+     *     to be valid
+     * @param kinds the kinds of faults that may be injected
+     * @param tls whether members and clients use TLS, and clients a token
      */
     record Settings(double minutes, long seed, int nodes, Set<FaultKind> kinds, boolean tls) {
-        /** Under this length nothing is held for long. */
+        /** Whether this is a short run, in which faults are held only briefly. */
         boolean brief() {
             return minutes < 10;
         }
@@ -48,7 +51,7 @@ final class ChaosRun {
             return (int) Math.floor(5 * Math.min(60, minutes) / 60);
         }
 
-        /** Up to so many seconds. */
+        /** Sleeps for a random time of up to the given number of seconds. */
         void hold(Random random, int atMostSeconds) throws InterruptedException {
             int most = brief() ? Math.min(atMostSeconds, 3) : atMostSeconds;
             TimeUnit.MILLISECONDS.sleep(300 + random.nextInt(1_000 * most - 300));
@@ -99,7 +102,7 @@ final class ChaosRun {
                             random,
                             watch,
                             clients);
-                    log.say("healed; waiting for calm");
+                    log.say("healed; waiting for the cluster to settle");
                     cluster.awaitSettled(RECOVERY);
                     stopClients();
                     watch.close();
@@ -125,8 +128,8 @@ final class ChaosRun {
     private List<FaultKind> possible(NetworkLab lab) throws IOException {
         List<FaultKind> kinds = new ArrayList<>(settings.kinds());
         leaveOut(kinds, Need.NETWORK, lab.canCut(), lab.describe());
-        leaveOut(kinds, Need.DISK, FaultyDisk.isAvailable(), "no C compiler for the shim before fsync");
-        leaveOut(kinds, Need.CLOCK, FakeClock.isAvailable(), "no C compiler for the shim before the clock");
+        leaveOut(kinds, Need.DISK, FaultyDisk.isAvailable(), "no C compiler for the fsync shim");
+        leaveOut(kinds, Need.CLOCK, FakeClock.isAvailable(), "no C compiler for the clock shim");
         skipped.forEach(log::say);
         kinds.forEach(kind -> faults.put(kind, 0));
         return kinds;
@@ -136,7 +139,7 @@ final class ChaosRun {
         if (kinds.stream().anyMatch(kind -> kind.need() == need) && !Prerequisites.optional(possible, why)) {
             kinds.removeIf(kind -> {
                 if (kind.need() == need) {
-                    skipped.add("LEFT OUT: " + kind + " (" + why + ")");
+                    skipped.add("SKIPPED: " + kind + " (" + why + ")");
                 }
                 return kind.need() == need;
             });
@@ -171,8 +174,8 @@ final class ChaosRun {
             strikes.undo(false);
             step = accidents.isNone() || !step && !steps.isNone();
             FaultKind kind = strikes.possible((step ? steps : accidents).next());
-            // A second directory at risk could be the majority. Of the accidents one in four comes while the cluster is
-            // still busy with what was before.
+            // Operator steps wait for a settled cluster, because putting a second directory at risk could lose the
+            // majority. One in four failures is injected while the cluster is still recovering from the previous one.
             if (step || random.nextInt(4) > 0) {
                 cluster.awaitSettled(RECOVERY);
             }
@@ -183,11 +186,11 @@ final class ChaosRun {
             faults.merge(kind, 1, Integer::sum);
             for (Place place : cluster.members()) {
                 if (!place.isRunning()) {
-                    throw new NotRecoveredException(place + " ended by itself: " + place.process());
+                    throw new NotRecoveredException(place + " exited unexpectedly: " + place.process());
                 }
             }
             if (!clients.isAlive()) {
-                throw new NotRecoveredException("the HTTP clients ended: " + clients);
+                throw new NotRecoveredException("the HTTP clients exited: " + clients);
             }
         }
         strikes.undo(true);

@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The client threads of one process. They end when the stop file is there; the process ends when whoever started it is
- * gone.
+ * The client threads of one process. They stop when the stop file appears, and the process exits when its parent does.
  */
 final class Clients {
     private static final long LOOK_NANOS = 200_000_000;
@@ -24,7 +23,7 @@ final class Clients {
         this.history = history;
     }
 
-    /** One call of a client, and what it waits before the next. */
+    /** One client call, including the pause before the next. */
     interface Turn {
         void once();
     }
@@ -46,7 +45,7 @@ final class Clients {
         thread.start();
     }
 
-    /** Ends this process when the one that started it has ended, in whatever way. */
+    /** Halts this process when its parent exits for any reason. */
     static void endWithParent() {
         ProcessHandle.current()
                 .parent()
@@ -64,9 +63,9 @@ final class Clients {
     }
 
     /**
-     * Returns when all have stopped. A line of figures now and then.
+     * Waits for the stop file and for all clients to stop, printing stats periodically.
      *
-     * @param last is run when all have stopped, before that is told
+     * @param onStopped runs after all clients have stopped and before that is reported
      */
     void awaitStop(Runnable last) throws InterruptedException {
         long reported = System.nanoTime();

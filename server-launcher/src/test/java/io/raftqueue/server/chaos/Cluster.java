@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The members, and one place more than there are members at first, for those that come and go. */
+/** The members of the cluster, plus one spare slot for members that join and leave. */
 final class Cluster implements AutoCloseable {
     private static final long LOOK_MILLIS = 100;
 
@@ -23,7 +23,9 @@ final class Cluster implements AutoCloseable {
     private final List<Place> members = new ArrayList<>();
     private final Random random;
 
-    /** @param rate sends a second of the clients inside the programs that embed the library, all together */
+    /**
+     * @param rate the total sends per second of the clients in the embedded members
+     */
     Cluster(Path run, NetworkLab lab, int nodes, Optional<Secrets> secrets, int rate, Random random, ChaosLog log)
             throws IOException {
         this.random = random;
@@ -35,7 +37,7 @@ final class Cluster implements AutoCloseable {
         members.addAll(places.subList(0, nodes));
     }
 
-    /** Starts the first members, in one of the two ways there are, and waits until they are one cluster. */
+    /** Starts the initial members, with either -members or -leader and -paddr, and waits until they form a cluster. */
     void begin(Duration patience) throws InterruptedException {
         if (random.nextBoolean()) {
             Begin all = Begin.members(members);
@@ -48,7 +50,7 @@ final class Cluster implements AutoCloseable {
         awaitSettled(patience);
     }
 
-    /** Killed or stopped by SIGTERM. */
+    /** Returns the number of processes that were killed or stopped with SIGTERM. */
     int processesEnded() {
         return places.stream().mapToInt(Place::processesEnded).sum();
     }
@@ -61,7 +63,7 @@ final class Cluster implements AutoCloseable {
         return members;
     }
 
-    /** Where nobody lives. */
+    /** Returns a slot without a member, if there is one. */
     Optional<Place> freePlace() {
         return places.stream().filter(place -> !members.contains(place)).findFirst();
     }
@@ -76,7 +78,7 @@ final class Cluster implements AutoCloseable {
         return members.get(random.nextInt(members.size()));
     }
 
-    /** The leader in half of the cases, if there is one. */
+    /** Returns the leader, if there is one, half of the time, and otherwise a random member. */
     Place anyPreferringTheLeader() {
         return random.nextBoolean() ? leaderNow().orElseGet(this::any) : any();
     }
@@ -107,7 +109,7 @@ final class Cluster implements AutoCloseable {
         return leaderNow().orElseGet(this::any);
     }
 
-    /** Waits until every member runs, is a voter, has caught up, and all agree on who and where they are. */
+    /** Waits until every member is running, is a voter and has caught up, and all agree on the configuration. */
     void awaitSettled(Duration patience) throws InterruptedException {
         await("all members up, voters, caught up", patience, this::isSettled);
     }
@@ -140,7 +142,9 @@ final class Cluster implements AutoCloseable {
         await(() -> what, patience, condition);
     }
 
-    /** @param what is asked when it has not come */
+    /**
+     * @param description evaluated only on timeout
+     */
     void await(Supplier<String> what, Duration patience, Condition condition) throws InterruptedException {
         long deadline = System.nanoTime() + patience.toNanos();
         while (!holds(condition)) {
@@ -152,7 +156,7 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    /** What cannot be asked now is not so now. */
+    /** Evaluates the condition, treating an I/O error as false. */
     private static boolean holds(Condition condition) {
         try {
             return condition.holds();
@@ -161,7 +165,7 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    /** The cluster did not come back in time. */
+    /** Thrown when the cluster does not recover in time. */
     static final class NotRecoveredException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -181,7 +185,7 @@ final class Cluster implements AutoCloseable {
             } else {
                 text.append("%s term %s leader %s commit %s applied %s voters %d; "
                         .formatted(
-                                stats.path("state").asText("no answer"),
+                                stats.path("state").asText("no response"),
                                 stats.path("term").asText(),
                                 stats.path("leader").asText(),
                                 stats.path("commit_index").asText(),

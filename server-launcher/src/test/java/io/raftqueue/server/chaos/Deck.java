@@ -5,7 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** Faults in random order, and yet none is forgotten: a shuffled deck, and when it is used up the next one. */
+/** Yields faults in random order without omitting any, by drawing from a shuffled deck that is refilled when empty. */
 final class Deck {
     private final List<FaultKind> kinds;
     private final Random random;

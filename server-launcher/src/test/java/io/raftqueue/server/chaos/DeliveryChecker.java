@@ -10,11 +10,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether workers were given what a queue promises them: no delivery after an answered ack, none before the last lease ended,
- * groups one at a time and in order, true counts, each message acknowledged or set aside. It knows all senders and workers of
- * its queue, and of each call when it began and ended, so it blames only what no order of events explains.
+ * Checks the delivery guarantees: no delivery after a confirmed ack, none before the previous lease expired, one
+ * message per group at a time and in order, accurate delivery counts, and every message acknowledged or dead-lettered.
+ * It sees all senders and workers of its queue and the start and end time of each call, so it reports only what no
+ * ordering of events can explain.
  *
- * <p>Each message is a number. Of one group, each is sent when the one before was stored.
+ * <p>Each message is a number. Within a group, a message is sent only after the previous one was stored.
  */
 final class DeliveryChecker {
     private final int maxDeliveries;
@@ -26,7 +27,7 @@ final class DeliveryChecker {
     private long leases;
     private long again;
 
-    /** What becomes of a delivery by its worker's will. */
+    /** How a worker settles a delivery. */
     enum End {
         ACK,
         NACK,
@@ -54,7 +55,7 @@ final class DeliveryChecker {
         }
     }
 
-    /** In the hands of a worker. */
+    /** A delivery held by a worker. */
     static final class Delivery {
         private final Job job;
         private final int count;
@@ -99,30 +100,32 @@ final class DeliveryChecker {
         asking++;
     }
 
-    /** @param answered false if nobody knows what it brought */
+    /**
+     * @param responded false if the outcome of the request is unknown
+     */
     synchronized void leaseEnded(boolean answered) {
         asking--;
         lost += answered ? 0 : 1;
     }
 
     /**
-     * A worker was given a message.
+     * Records a delivery to a worker.
      *
-     * @param asked when it began to ask for it; the lease began then or later
+     * @param requestedAt when the request started; the lease started no earlier
      */
     synchronized Delivery leased(long value, String id, int count, long asked, long answered, long leaseNanos) {
         Job job = jobs.get(value);
         if (job == null) {
             job = new Job(value, null);
-            wrong(job, "was delivered, and nobody sent it");
+            wrong(job, "was delivered but never sent");
         }
         has(job, id);
         var delivery = new Delivery(job, count, asked, answered, asked + leaseNanos);
         if (count > maxDeliveries) {
-            wrong(job, "came for the " + count + ". time, of " + maxDeliveries);
+            wrong(job, "had delivery " + count + " of " + maxDeliveries);
         }
         if (job.acked != null && (asked > job.ackedAt || count > job.acked.count)) {
-            wrong(job, "came again after its ack was answered");
+            wrong(job, "was redelivered after its ack was confirmed");
         }
         Set<Integer> before = new HashSet<>();
         for (Delivery other : job.deliveries) {
@@ -132,7 +135,7 @@ final class DeliveryChecker {
             }
         }
         if (count - 1 > before.size() + lost + asking) {
-            wrong(job, "came for the " + count + ". time, after " + before.size() + " deliveries");
+            wrong(job, "had delivery count " + count + " after " + before.size() + " deliveries");
         }
         job.deliveries.add(delivery);
         leases++;
@@ -145,15 +148,16 @@ final class DeliveryChecker {
         Delivery first = one.count <= two.count ? one : two;
         Delivery second = first == one ? two : one;
         if (first.end == null && first.count == second.count) {
-            wrong(first.job, "came twice as delivery " + first.count);
+            wrong(first.job, "was delivered twice with delivery count " + first.count);
         } else if (first.end == null && second.answered < first.lastsUntil) {
             wrong(
                     first.job,
-                    "came again " + (first.lastsUntil - second.answered) / 1_000_000 + " ms before its lease ended");
+                    "was redelivered " + (first.lastsUntil - second.answered) / 1_000_000
+                            + " ms before its lease expired");
         }
     }
 
-    /** In a group nobody comes before those in front of him are done, and nobody comes again once the next was there. */
+    /** Checks that within a group no message is delivered before its predecessors are done, or after its successor. */
     private void inTurn(Delivery delivery) {
         Job job = delivery.job;
         if (job.group == null) {
@@ -162,38 +166,38 @@ final class DeliveryChecker {
         TreeMap<Long, Job> group = groups.get(job.group);
         Map.Entry<Long, Job> next = group.higherEntry(job.value);
         if (next != null && next.getValue().deliveries.stream().anyMatch(other -> other.answered < delivery.asked)) {
-            wrong(job, "came after " + next.getKey() + ", the next of its group");
+            wrong(job, "was delivered after " + next.getKey() + ", the next of its group");
         }
         Map.Entry<Long, Job> last = group.lowerEntry(job.value);
         if (last != null
                 && last.getValue().deliveries.stream()
                         .anyMatch(other -> other.end == null && delivery.answered < other.lastsUntil)) {
-            wrong(job, "came while " + last.getKey() + " of its group was leased");
+            wrong(job, "was delivered while " + last.getKey() + " of its group was leased");
         }
     }
 
-    /** A worker begins to say what becomes of its message: from now on that may have happened. */
+    /** Records that a worker starts to settle a delivery, which may take effect at any time from now on. */
     synchronized void settles(Delivery delivery, End end) {
         delivery.end = end;
         delivery.job.rejected |= end == End.REJECT;
     }
 
     /**
-     * The first answer to that.
+     * Records the first response to the settlement.
      *
-     * @param stale another worker was given the message, or it was set aside
+     * @param stale whether the receipt was stale because the message was redelivered or dead-lettered
      */
     synchronized void settled(Delivery delivery, boolean stale, long now) {
         Job job = delivery.job;
         if (stale) {
             if (now < delivery.lastsUntil) {
-                wrong(job, "was called stale before its lease ended");
+                wrong(job, "had a stale receipt before its lease expired");
             }
         } else if (delivery.end == End.ACK) {
             job.acked = delivery;
             job.ackedAt = now;
             if (job.deliveries.stream().anyMatch(other -> other.count > delivery.count)) {
-                wrong(job, "was acknowledged by a worker after another one had got it");
+                wrong(job, "was acknowledged by one worker after delivery to another");
             }
         }
     }
@@ -203,10 +207,10 @@ final class DeliveryChecker {
     }
 
     /**
-     * Nothing waits any more, and all senders and workers had their answers.
+     * Returns the violations. Call when the queue is empty and all senders and workers have their responses.
      *
-     * @param dead how often each message was delivered that is set aside
-     * @param stored how many messages the queue says that it was ever sent
+     * @param dead the delivery count of each dead-lettered message
+     * @param stored the total number of sends that the queue reports
      */
     synchronized List<String> end(Map<Long, Integer> dead, long stored) {
         if (stored != jobs.size()) {
@@ -217,19 +221,19 @@ final class DeliveryChecker {
             if (deliveries == null && job.acked == null) {
                 wrong(job, "is lost");
             } else if (deliveries != null && job.acked != null) {
-                wrong(job, "is set aside, though it was acknowledged");
+                wrong(job, "is dead-lettered although it was acknowledged");
             } else if (deliveries != null && deliveries < maxDeliveries && !job.rejected) {
-                wrong(job, "is set aside after " + deliveries + " deliveries, and nobody rejected it");
+                wrong(job, "is dead-lettered after " + deliveries + " deliveries without being rejected");
             }
         }
         return List.copyOf(verdicts);
     }
 
-    /** What makes a run worth something. */
+    /** Returns stats that show how much the run exercised. */
     synchronized Map<String, Long> figures() {
         Map<String, Long> figures = new TreeMap<>();
         figures.put("leases", leases);
-        figures.put("leases of messages that came again", again);
+        figures.put("redeliveries", again);
         figures.put(
                 "messages acknowledged by workers",
                 jobs.values().stream().filter(job -> job.acked != null).count());

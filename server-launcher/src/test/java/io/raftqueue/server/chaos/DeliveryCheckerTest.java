@@ -7,7 +7,7 @@ import io.raftqueue.server.chaos.DeliveryChecker.End;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Leases last ten here, and a message is delivered three times at most. */
+/** In these tests, leases last ten time units and a message is delivered at most three times. */
 class DeliveryCheckerTest {
     private final DeliveryChecker checker = new DeliveryChecker(3);
 
@@ -16,7 +16,7 @@ class DeliveryCheckerTest {
         checker.sent(value, "id" + value);
     }
 
-    /** Asked for at this time and answered at the next. */
+    /** Records a delivery that is requested at the given time and received one unit later. */
     private Delivery leased(long value, int count, long at) {
         return checker.leased(value, "id" + value, count, at, at + 1, 10);
     }
@@ -53,7 +53,7 @@ class DeliveryCheckerTest {
         sent(1, null);
         ends(leased(1, 1, 0), End.ACK, false, 2);
         leased(1, 2, 20);
-        finds("came again after its ack");
+        finds("was redelivered after its ack");
     }
 
     @Test
@@ -61,7 +61,7 @@ class DeliveryCheckerTest {
         sent(1, null);
         leased(1, 1, 0);
         leased(1, 2, 8);
-        finds("before its lease ended");
+        finds("before its lease expired");
     }
 
     @Test
@@ -69,21 +69,21 @@ class DeliveryCheckerTest {
         sent(1, null);
         checker.extended(leased(1, 1, 0), 9, 10);
         leased(1, 2, 17);
-        finds("before its lease ended");
+        finds("before its lease expired");
     }
 
     @Test
     void seesAStaleReceiptBeforeTheLeaseEnded() {
         sent(1, null);
         ends(leased(1, 1, 0), End.ACK, true, 9);
-        finds("was called stale");
+        finds("had a stale receipt");
     }
 
     @Test
     void seesAWrongCount() {
         sent(1, null);
         leased(1, 2, 0);
-        finds("came for the 2. time, after 0 deliveries");
+        finds("had delivery count 2 after 0 deliveries");
     }
 
     @Test
@@ -99,7 +99,7 @@ class DeliveryCheckerTest {
         sent(2, "a");
         leased(1, 1, 0);
         leased(2, 1, 5);
-        finds("came while 1 of its group was leased");
+        finds("was delivered while 1 of its group was leased");
     }
 
     @Test
@@ -108,7 +108,7 @@ class DeliveryCheckerTest {
         sent(2, "a");
         leased(2, 1, 0);
         leased(1, 1, 5);
-        finds("came after 2, the next of its group");
+        finds("was delivered after 2, the next of its group");
     }
 
     @Test
@@ -128,13 +128,13 @@ class DeliveryCheckerTest {
     @Test
     void seesAMessageThatIsSetAsideForNoReason() {
         sent(1, null);
-        assertThat(checker.end(Map.of(1L, 2), 1)).singleElement().asString().contains("nobody rejected it");
+        assertThat(checker.end(Map.of(1L, 2), 1)).singleElement().asString().contains("without being rejected");
     }
 
     @Test
     void seesAnAcknowledgedMessageSetAside() {
         sent(1, null);
         ends(leased(1, 1, 0), End.ACK, false, 2);
-        assertThat(checker.end(Map.of(1L, 3), 1)).singleElement().asString().contains("though it was acknowledged");
+        assertThat(checker.end(Map.of(1L, 3), 1)).singleElement().asString().contains("although it was acknowledged");
     }
 }

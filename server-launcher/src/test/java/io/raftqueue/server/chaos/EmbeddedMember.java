@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A program that embeds the library: a member with HTTP, and clients inside that use the Java API. Some work on what they
- * take in the future's own thread, and take their time; some give up.
+ * A program that embeds the library: a member with HTTP, plus clients that use the Java API. Some clients process
+ * messages slowly on the thread that completes the future, and some cancel their takes.
  */
 public final class EmbeddedMember {
     private static final int AT_ONCE = 8;
     private static final long WORK_MILLIS = 150;
     private static final Duration WAIT = Duration.ofSeconds(1);
 
-    /** As the jar's comments are stored: the HTTP clients read what is sent here, and the other way round. */
+    /** Matches the stored format of the comment API, so that HTTP and Java clients can read each other's messages. */
     public record Comment(String content) {}
 
     private final HistoryWriter history;
@@ -42,7 +42,7 @@ public final class EmbeddedMember {
     private final RaftQueue<Comment> sends;
     private final RaftQueue<Comment> takes;
 
-    /** Takes whose messages may be on their way back; of the thread that gives up. */
+    /** Cancelled takes whose messages may not have been requeued yet. Confined to the cancelling thread. */
     private final List<Long> givenUp = new ArrayList<>();
 
     private EmbeddedMember(RaftNode node, HistoryWriter history, long firstValue, int perSecond) {
@@ -54,7 +54,7 @@ public final class EmbeddedMember {
         this.takes = node.queue("default", Comment.class).withTimeout(Duration.ofSeconds(60));
     }
 
-    /** Flags as the jar's, and -join=RAFT_ADDRESS, and those of {@link HttpClients}. */
+    /** Accepts the jar's flags, -join=RAFT_ADDRESS, and the flags of {@link HttpClients}. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
         Map<String, String> flags = HttpClients.flags(arguments);
@@ -116,7 +116,7 @@ public final class EmbeddedMember {
         return e.retry() == Retry.MAY_HAVE_BEEN_APPLIED ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
     }
 
-    /** Whether there was an answer. */
+    /** Polls once and returns whether the call succeeded. */
     private boolean take() {
         takePace.awaitTurn();
         long number = history.takeBegins();
@@ -138,7 +138,7 @@ public final class EmbeddedMember {
         }
     }
 
-    /** Some at once, each with a blocking handler on the future. */
+    /** Runs several takes concurrently, each with a blocking handler on its future. */
     private void work() {
         CompletableFuture<?>[] working = new CompletableFuture<?>[AT_ONCE];
         for (int i = 0; i < AT_ONCE; i++) {
@@ -165,8 +165,9 @@ public final class EmbeddedMember {
     }
 
     /**
-     * Some at once, each after a moment of its own; whose message has come already has it. What was taken for the others is
-     * on its way back, and gone if this process is killed now: it is back when a later poll is answered.
+     * Starts several takes and cancels each after a different delay, unless its message has already arrived. A message
+     * taken for a cancelled take is lost if this process is killed before it is requeued; a later successful poll
+     * proves that it has been.
      */
     private void giveUp() {
         for (int i = 0; i < AT_ONCE; i++) {

@@ -17,11 +17,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What every run ends with: the clients stop, all is taken, the members agree, and hold and do no more than idle ones may. */
+/**
+ * The checks at the end of every run: the clients stop, the queue is drained, the members agree on the state, and their
+ * resource usage is that of idle nodes.
+ */
 final class Ending {
     private static final Duration PATIENCE = Duration.ofSeconds(120);
     private static final int ANSWER_MILLIS = 60_000;
-    private static final String NOT_YET = "the hash is not of the last entry yet";
+    private static final String NOT_YET = "the hash does not cover the last entry yet";
     private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -40,7 +43,7 @@ final class Ending {
         this.settings = settings;
     }
 
-    /** The clients have been told to stop. */
+    /** Runs the checks. The clients must already have been told to stop. */
     void run(NodeProcess clients) throws IOException, InterruptedException {
         cluster.await(
                 "the end of all client calls",
@@ -52,7 +55,7 @@ final class Ending {
                                 process.out().stream().anyMatch(line -> line.startsWith("clients stopped"))));
         log.say("draining");
         drain();
-        cluster.await("only the common queue is left", PATIENCE, this::deleteOtherQueues);
+        cluster.await("only the shared queue is left", PATIENCE, this::deleteOtherQueues);
         cluster.await(
                 "the same state hash at the same index everywhere",
                 PATIENCE,
@@ -61,12 +64,12 @@ final class Ending {
         new IdleMembers(cluster, lab, log, settings).check();
     }
 
-    /** Whether the common queue was emptied. */
+    /** Whether the shared queue was drained. */
     boolean drained() {
         return drained;
     }
 
-    /** Everything that is left, and that every node then finds nothing. */
+    /** Drains the shared queue through every node, until each finds it empty. */
     private void drain() throws IOException {
         try (var history = new HistoryWriter(run.resolve("history").resolve("drain"))) {
             for (Place place : cluster.members()) {
@@ -101,7 +104,7 @@ final class Ending {
         }
     }
 
-    /** Those of clients that left them after an unknown outcome. */
+    /** Deletes the queues that clients abandoned after an unknown outcome. Returns whether none was left. */
     private boolean deleteOtherQueues() throws IOException {
         Place place = cluster.any();
         List<String> names = new ArrayList<>();

@@ -1,11 +1,11 @@
 package io.raftqueue.server.chaos;
 
-/** What is done to the cluster. */
+/** A fault or operator step that is applied to the cluster. */
 enum FaultKind {
     KILL_FOLLOWER("kill -9 of a follower", 2, Need.NOTHING),
     KILL_LEADER("kill -9 of the leader", 2, Need.NOTHING),
     KILL_ALL("kill -9 of all", 1, Need.NOTHING),
-    KILL_MAJORITY("kill -9 of a majority in one go", 1, Need.NOTHING),
+    KILL_MAJORITY("kill -9 of a majority at once", 1, Need.NOTHING),
     FREEZE("SIGSTOP", 2, Need.NOTHING),
     PARTITION("full partition of a node", 2, Need.NETWORK),
     ONE_WAY("one-way partition", 2, Need.NETWORK),
@@ -15,17 +15,17 @@ enum FaultKind {
     SNAPSHOT("snapshot under load", 1, Need.NOTHING),
 
     ROLLING_RESTART("rolling restart by /readyz"),
-    LOST_DIRECTORY("directory lost, the same line"),
-    OLD_COPY("old copy of a directory put back"),
+    LOST_DIRECTORY("directory lost, same command line"),
+    OLD_COPY("old copy of a directory restored"),
     ADD("member added"),
     REMOVE("member removed"),
     REPLACE("member replaced"),
-    REMOVE_AND_RETURN("member removed, and back"),
+    REMOVE_AND_RETURN("member removed and added again"),
     MOVE("member at a new address"),
     MOVE_ALL("all members at new addresses"),
     RESTORE("backup, restored elsewhere", Need.NETWORK);
 
-    /** What the machine must have for it. */
+    /** What the machine must support for a kind of fault. */
     enum Need {
         NOTHING,
         NETWORK,
@@ -42,7 +42,7 @@ enum FaultKind {
         this(description, copies, need, false);
     }
 
-    /** A step of an operator, who begins it when all members are up and caught up. */
+    /** Creates an operator step, which starts only when all members are up and caught up. */
     FaultKind(String description) {
         this(description, Need.NOTHING);
     }
@@ -66,7 +66,7 @@ enum FaultKind {
         return step;
     }
 
-    /** How often it is in a deck. */
+    /** Returns the number of copies in each deck. */
     int copies() {
         return copies;
     }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** How each kind of fault is done, and undone; the steps of an operator are in {@link Operator}. */
+/** Injects and reverts each kind of fault. Operator steps are in {@link Operator}. */
 final class Faults {
     private static final Duration RECOVERY = Duration.ofSeconds(120);
     private static final int SNAPSHOT_MILLIS = 30_000;
@@ -22,7 +22,7 @@ final class Faults {
     private final Operator operator;
     private final List<Lasting> lasting = new ArrayList<>();
 
-    /** A fault that goes on while others come. */
+    /** A fault that stays active while others are injected. */
     private record Lasting(String what, long until, Undo undo) {}
 
     private interface Undo {
@@ -44,14 +44,20 @@ final class Faults {
         this.operator = operator;
     }
 
-    /** What a card comes to: members are added and removed in turn, whatever the order of the cards. */
+    /**
+     * Returns the fault to inject for a drawn one: adding and removing members alternate, whatever the order of the
+     * deck.
+     */
     FaultKind possible(FaultKind drawn) {
         return drawn != FaultKind.ADD && drawn != FaultKind.REMOVE
                 ? drawn
                 : cluster.freePlace().isPresent() ? FaultKind.ADD : FaultKind.REMOVE;
     }
 
-    /** Does one fault and undoes it, but for slow disks and wrong clocks: these go on while others come. */
+    /**
+     * Injects one fault and reverts it, except for slow disks and clock jumps, which stay active while others are
+     * injected.
+     */
     void strike(FaultKind kind) throws IOException, InterruptedException {
         switch (kind) {
             case KILL_FOLLOWER -> killAndRestart(List.of(cluster.otherThan(cluster.awaitLeader(RECOVERY))), false);
@@ -88,7 +94,7 @@ final class Faults {
         order.forEach(Place::start);
     }
 
-    /** Mostly some seconds, now and then up to a minute. */
+    /** Freezes the member, usually for a few seconds and occasionally for up to a minute. */
     private void freeze(Place place) throws IOException, InterruptedException {
         int seconds = random.nextInt(6) == 0 ? 60 : 6;
         log.say("  SIGSTOP " + place);
@@ -118,11 +124,11 @@ final class Faults {
     private void oneWay() throws InterruptedException {
         Place place = cluster.anyPreferringTheLeader();
         switch (random.nextInt(3)) {
-            case 0 -> cut(place, "is not heard", lab::mute);
-            case 1 -> cut(place, "does not hear", lab::deafen);
+            case 0 -> cut(place, "cannot send", lab::mute);
+            case 1 -> cut(place, "cannot receive", lab::deafen);
             default -> {
                 Place other = cluster.otherThan(place);
-                cut(place, "is not heard by " + other, number -> lab.cut(number, other.number()));
+                cut(place, "cannot send to " + other, number -> lab.cut(number, other.number()));
             }
         }
     }
@@ -148,18 +154,18 @@ final class Faults {
         lasting.add(new Lasting(what, System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds), undo));
     }
 
-    /** Undoes what has lasted long enough. */
+    /** Reverts the active faults that have expired, or all of them. */
     void undo(boolean all) throws IOException {
         for (Lasting fault : List.copyOf(lasting)) {
             if (all || fault.until() - System.nanoTime() < 0) {
-                log.say("  right again: " + fault.what());
+                log.say("  reverted: " + fault.what());
                 fault.undo().undo();
                 lasting.remove(fault);
             }
         }
     }
 
-    /** Whoever is up writes one. */
+    /** Requests a snapshot from every running member. */
     private void snapshot() {
         for (Place place : cluster.shuffled()) {
             String answer;

@@ -15,14 +15,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** All files of a run together: what the checker says of them, and the figures of the report. */
+/** The combined history files of a run, with the checker's findings and the stats for the report. */
 final class History {
-    /** A take's deadline is 60 s, and its client waits longer. */
+    /** A take times out after 60 s, and its client waits longer than that. */
     private static final Duration TAKES_ARE_WORKED_AT = Duration.ofSeconds(65);
 
     private final FifoChecker checker = new FifoChecker();
     private final CutOffTakes cutOff = new CutOffTakes(TAKES_ARE_WORKED_AT);
-    /** What clients found wrong themselves. */
+    /** Violations that the clients detected themselves. */
     private final List<String> verdicts = new ArrayList<>();
 
     private final Map<String, Long> figures = new TreeMap<>();
@@ -49,7 +49,7 @@ final class History {
         try (BufferedReader lines = Files.newBufferedReader(file, StandardCharsets.US_ASCII)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (!line.endsWith(" .")) {
-                    continue; // torn by a kill: the call before it stays without an end
+                    continue; // torn by a kill, so its call stays incomplete
                 }
                 String[] words = line.split(" ", -1);
                 long key = Long.parseLong(words[1]);
@@ -64,7 +64,7 @@ final class History {
                 }
             }
         }
-        // What has no end was under way when the process was killed.
+        // Incomplete calls were in flight when the process was killed.
         sends.forEach((value, called) -> sent(value, called, "u", 0));
         takes.values().forEach(called -> took(called, "c", 0));
     }
@@ -82,7 +82,7 @@ final class History {
                 unknownSends++;
                 checker.maybeSent(value, called);
             }
-            default -> notApplied++; // and if it comes out after all, the checker has never heard of it
+            default -> notApplied++; // if it is delivered anyway, the checker reports it as never sent
         }
     }
 
@@ -112,8 +112,9 @@ final class History {
     }
 
     /**
-     * What is wrong with it. Each acknowledged message that never came out needs a take of its own that may have removed
-     * it: that many were cut off is not enough. Only of a queue that was drained at the end can this be said.
+     * Returns the violations. Each acknowledged message that was never delivered needs its own take that may have
+     * removed it; a matching number of interrupted takes is not enough. That check applies only if the queue was
+     * drained at the end.
      */
     List<String> verdicts(boolean drained) {
         List<String> all = new ArrayList<>(verdicts);
@@ -121,7 +122,7 @@ final class History {
         return all;
     }
 
-    /** What clients counted themselves. */
+    /** Returns the stats that the clients recorded. */
     Map<String, Long> figures() {
         return figures;
     }
@@ -134,12 +135,14 @@ final class History {
         return taken;
     }
 
-    /** Takes whose process or connection ended under them: what they removed went to nobody. */
+    /**
+     * Returns the number of takes whose process or connection died, so that any message they removed reached no one.
+     */
     long cutTakes() {
         return cutOff.count() - unknownTakes;
     }
 
-    /** Takes that a node answered with "outcome unknown", or not at all. */
+    /** Returns the number of takes that ended with "outcome unknown" or without a response. */
     long unknownTakes() {
         return unknownTakes;
     }
@@ -152,7 +155,10 @@ final class History {
         return empty;
     }
 
-    /** Acknowledged and never seen again: each must have a take of unknown outcome that may have removed it. */
+    /**
+     * Returns the number of acknowledged messages never delivered. Each needs a take with an unknown outcome that may
+     * have removed it.
+     */
     long missing() {
         return cutOff.missing();
     }
@@ -177,7 +183,7 @@ final class History {
         return longestGapMillis(Long.MIN_VALUE, Long.MAX_VALUE);
     }
 
-    /** The longest time between these moments in which no send was acknowledged. */
+    /** Returns the longest time in this interval in which no send was acknowledged. */
     long longestGapMillis(long from, long to) {
         long[] times = acknowledgedAt.stream()
                 .mapToLong(Long::longValue)

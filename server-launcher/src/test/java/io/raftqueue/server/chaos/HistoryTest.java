@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a message that never came out is explained by. */
+/** Tests which takes can explain a message that was never delivered. */
 class HistoryTest {
     @TempDir
     Path directory;
@@ -20,7 +20,7 @@ class HistoryTest {
         return History.of(List.of(file)).verdicts(true);
     }
 
-    /** Its process was killed before it saw that what was taken is back. */
+    /** The process was killed before it saw that the message had been requeued. */
     @Test
     void aTakeWithoutAnEndMayHaveCostAMessage() throws IOException {
         assertThat(verdicts("S 7 1000 .", "s 7 a 2000 .", "T 1 3000 .", "t 1 n 40"))

@@ -11,20 +11,20 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What the clients of one process did, as lines of a file. A call's line is written before the call is made, its
- * outcome's line after it, each by one unbuffered write: what was observed is not lost when the process is killed.
+ * Records the calls of one process's clients in a file. One line is written before each call and one after it, each
+ * with a single unbuffered write, so that no observation is lost when the process is killed.
  *
  * <pre>
- * S value time            a send begins
- * s value outcome time    it ended: a acknowledged, n surely not applied, u unknown
- * T number time           a take begins
- * t number outcome time   it ended: m and the value, e empty, n, u, c its connection was cut, x there was none
- * ! time text             a client was answered what cannot be
- * # number what           a figure for the report
+ * S value time            send started
+ * s value outcome time    send ended: a acknowledged, n not applied, u unknown
+ * T number time           take started
+ * t number outcome time   take ended: m and the value, e empty, n, u, c connection lost, x not connected
+ * ! time text             a client received an impossible response
+ * # number name           a statistic for the report
  * </pre>
  *
- * Each line ends with a dot: one without was under way when the process was killed. Times are {@link System#nanoTime()}: on
- * Linux the same clock for all processes.
+ * Each line ends with a dot; a line without one was torn when the process was killed. Times are
+ * {@link System#nanoTime()}, which on Linux is the same clock for all processes.
  */
 final class HistoryWriter implements AutoCloseable {
     private final FileChannel file;
@@ -50,7 +50,7 @@ final class HistoryWriter implements AutoCloseable {
         }
     }
 
-    /** Returns the number of the take. */
+    /** Records the start of a take and returns its number. */
     long takeBegins() {
         calls.incrementAndGet();
         long number = takes.incrementAndGet();
@@ -63,7 +63,7 @@ final class HistoryWriter implements AutoCloseable {
         answered.incrementAndGet();
     }
 
-    /** What a take gave beside its first. */
+    /** Records the messages that a take returned after its first. */
     void tookBesides(long called, List<Long> values) {
         for (long value : values) {
             long number = takes.incrementAndGet();
@@ -81,7 +81,7 @@ final class HistoryWriter implements AutoCloseable {
         line("t " + number + " " + outcome.letter + " " + System.nanoTime());
     }
 
-    /** For what a client sees by itself. */
+    /** Records a violation that a client detected itself. */
     void wrong(String what) {
         line("! " + System.nanoTime() + " " + what.replaceAll("[^\\x20-\\x7e]", "?"));
     }

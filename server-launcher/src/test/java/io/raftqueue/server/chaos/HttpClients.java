@@ -15,20 +15,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A process with HTTP clients of every node: two that send and one that takes, half of them by the seed's routes, half by
- * those of a queue. They live where every node can be reached whatever is cut between the nodes. A client that sends gives
- * up soon. One that takes waits as long as it can, for only an answer tells it what became of the message. Beside them, some
- * have queues of their own, and some send with keys to workers that lease.
+ * A process with HTTP clients for every node: two producers and one consumer each, using the comment API and the queue
+ * API equally. It runs where it can reach every node during a partition. Producers time out quickly. Consumers wait as
+ * long as they can, because only a response tells them what happened to the message. Additional clients use private
+ * queues, or send with idempotency keys to workers that lease.
  */
 public final class HttpClients {
     private static final int SEND_PATIENCE_MILLIS = 8_000;
     private static final int TAKE_PATIENCE_MILLIS = 90_000;
     private static final long OWN_PAUSE_MILLIS = 200;
-    /** Of so many takes of a client the first few are asked for by one who leaves. */
+    /** In every run of this many takes, the first few half-close the connection right after the request. */
     private static final int TAKES_BETWEEN_LEAVING = 1_000;
 
     private static final int LEAVING = 10;
-    /** So many workers, and as many who send to them. */
+    /** The number of workers, and also of the producers that send to them. */
     private static final int LEASING = 3;
 
     private static final long PAUSE_WHEN_AWAY_MILLIS = 100;
@@ -108,7 +108,7 @@ public final class HttpClients {
         }
     }
 
-    /** The problem's type says whether anything may have happened. */
+    /** Derives the outcome from the problem type, which says whether the request may have been applied. */
     private static Outcome outcome(Answer answer) {
         return answer.body().contains("\"urn:raftqueue:not-applied:") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
     }

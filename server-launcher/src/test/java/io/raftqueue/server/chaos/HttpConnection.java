@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to one node, made again when it broke. It never repeats a request by itself, as the JDK's client does
- * with a GET: here that could take a second message unseen.
+ * A connection to one node that reconnects after a failure. Unlike the JDK's client, it never retries a GET
+ * automatically, which here could silently take a second message.
  */
 public final class HttpConnection implements AutoCloseable {
     private static final int CONNECT_MILLIS = 2_000;
@@ -29,7 +29,7 @@ public final class HttpConnection implements AutoCloseable {
 
     public record Answer(int status, String body) {}
 
-    /** The request surely did not leave. */
+    /** Thrown when the request was definitely not sent. */
     public static final class NotConnectedException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -38,7 +38,10 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    /** @throws NotConnectedException if nothing was sent; else, on another {@link IOException}, it may have been acted upon */
+    /**
+     * @throws NotConnectedException if nothing was sent; after any other {@link IOException} the request may have been
+     *     applied
+     */
     public Answer exchange(String method, String path, String body, int patienceMillis) throws IOException {
         boolean whole = false;
         try {
@@ -53,7 +56,7 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    /** As a client that says at once that it will send nothing more, and still reads what is answered. */
+    /** Sends the request, half-closes the connection, and then reads the response. */
     Answer exchangeAndLeave(String method, String path, int patienceMillis) throws IOException {
         try {
             Socket connected = send(method, path, "");
@@ -65,7 +68,7 @@ public final class HttpConnection implements AutoCloseable {
         }
     }
 
-    /** As a client that asks and goes away. */
+    /** Sends the request and closes the connection without reading the response. */
     void abandon(String method, String path) throws IOException {
         try {
             send(method, path, "");
@@ -124,14 +127,14 @@ public final class HttpConnection implements AutoCloseable {
             if (lower.startsWith("content-length:")) {
                 length = Integer.parseInt(lower.substring(15).strip());
             } else if (lower.startsWith("transfer-encoding:")) {
-                throw new IOException("an answer in chunks is not read here: " + header);
+                throw new IOException("chunked responses are not supported: " + header);
             } else if (lower.startsWith("connection:") && lower.contains("close")) {
                 closing = true;
             }
         }
         byte[] body = stream().readNBytes(length);
         if (body.length < length) {
-            throw new EOFException("the answer breaks off after " + body.length + " of " + length + " bytes");
+            throw new EOFException("response truncated after " + body.length + " of " + length + " bytes");
         }
         if (closing) {
             close();
@@ -152,7 +155,7 @@ public final class HttpConnection implements AutoCloseable {
         InputStream stream = stream();
         for (int b = stream.read(); b != '\n'; b = stream.read()) {
             if (b < 0) {
-                throw new EOFException("the connection ended before an answer");
+                throw new EOFException("connection closed before the response");
             }
             if (b != '\r') {
                 line.append((char) b);

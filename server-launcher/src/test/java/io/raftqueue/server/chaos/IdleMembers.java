@@ -17,14 +17,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * What the members still hold, and what they do, when nothing waits and nobody asks: little, whatever happened before. By
- * Linux's own figures; elsewhere only the directories are looked at.
+ * Checks that members use few resources once the queues are empty and no clients are active, whatever happened before.
+ * Uses the stats of Linux; on other systems the process stats from /proc are skipped.
  */
 final class IdleMembers {
-    /** Each member gives back by then what the messages held that were taken. */
+    /** Time within which each member must release the resources of consumed messages. */
     private static final Duration GIVEN_BACK = Duration.ofMinutes(2);
 
-    /** What each figure may be at most. Those of time are for one second. */
+    /** The upper bound of each metric. Rates are per second. */
     private enum Figure {
         DIRECTORY_BYTES(128L << 20),
         FILES(20),
@@ -56,9 +56,9 @@ final class IdleMembers {
     }
 
     /**
-     * Looks for some time, and again until they are idle: what was taken last is given back a little later.
+     * Measures repeatedly until the members are idle, because the last messages' resources are released with a delay.
      *
-     * @throws NotRecoveredException with every figure that stays above its bound
+     * @throws NotRecoveredException listing every metric that stays above its bound
      */
     void check() throws IOException, InterruptedException {
         long began = System.nanoTime();
@@ -68,7 +68,7 @@ final class IdleMembers {
             tooMuch = tooMuch();
         }
         if (!tooMuch.isEmpty()) {
-            throw new NotRecoveredException("idle members hold or do too much: " + tooMuch);
+            throw new NotRecoveredException("idle members use too many resources: " + tooMuch);
         }
     }
 
@@ -86,7 +86,7 @@ final class IdleMembers {
             log.say("  idle: " + place + " " + figures);
             figures.forEach((figure, value) -> {
                 if (value > figure.most) {
-                    tooMuch.add(place + ": " + figure + " is " + value + ", may be " + figure.most);
+                    tooMuch.add(place + ": " + figure + " is " + value + ", limit " + figure.most);
                 }
             });
         }
@@ -99,7 +99,7 @@ final class IdleMembers {
             try {
                 bytes += Files.size(file);
             } catch (NoSuchFileException justDeleted) {
-                // It holds nothing any more.
+                // A deleted file uses no space.
             }
         }
         return bytes;
@@ -126,7 +126,7 @@ final class IdleMembers {
         return figures;
     }
 
-    /** What is reachable: to count it the JVM collects its garbage first. */
+    /** Returns the live heap size; the class histogram forces a garbage collection first. */
     private static long heap(Place place) throws IOException {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         String histogram =

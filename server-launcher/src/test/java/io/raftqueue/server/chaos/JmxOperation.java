@@ -15,14 +15,14 @@ import javax.management.RuntimeMBeanException;
 import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
 
-/** An operation of a node's bean, called as JConsole does on the node's own machine: no flag of its JVM is needed. */
+/** Invokes an operation of a node's MBean by attaching locally, as JConsole does, so the node needs no JVM flags. */
 public final class JmxOperation {
     private JmxOperation() {}
 
     /**
-     * True when it is done.
+     * Invokes the operation and returns true.
      *
-     * @throws IOException with what it said when it was refused
+     * @throws IOException with the operation's output, if it was rejected
      */
     static boolean call(NetworkLab lab, Place place, String operation, String... arguments) throws IOException {
         var command = new ArrayList<>(lab.prefix(place.number()));
@@ -41,8 +41,8 @@ public final class JmxOperation {
         return true;
     }
 
-    /** Arguments: process, node, operation, and the operation's own. */
-    @SuppressWarnings("BanJNDI") // the address comes from the JVM beside this one
+    /** Arguments: process id, node id, operation, and the operation's arguments. */
+    @SuppressWarnings("BanJNDI") // the address comes from a local JVM
     public static void main(String[] arguments) throws IOException, JMException, AttachNotSupportedException {
         VirtualMachine jvm = VirtualMachine.attach(arguments[0]);
         String address = jvm.startLocalManagementAgent();

@@ -16,9 +16,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue whose messages are sent with keys and leased by workers that acknowledge them, give them back, fail, forget them or
- * work for longer than they said. Some messages fail each time. Senders and workers repeat what has no answer, through any
- * node, until they know.
+ * A queue whose messages are sent with idempotency keys and leased by workers that acknowledge, release, fail or
+ * abandon them, or extend their leases. Some messages always fail. Senders and workers retry through any node until
+ * they know the outcome.
  */
 final class LeasedQueue {
     private static final String PATH = "/queues/leased";
@@ -27,10 +27,10 @@ final class LeasedQueue {
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(LEASE_SECONDS);
     private static final int PATIENCE_MILLIS = 15_000;
     private static final long PAUSE_MILLIS = 100;
-    /** One message in so many fails each time. */
+    /** One in this many messages always fails. */
     private static final int POISON = 40;
 
-    /** Senders wait behind so many messages: else the workers, who take their time, would never come to the end. */
+    /** Senders pause above this depth; otherwise the slow workers would never catch up. */
     private static final int MOST_WAITING = 200;
 
     private static final String NOT_APPLIED = "\"urn:raftqueue:not-applied:";
@@ -53,14 +53,14 @@ final class LeasedQueue {
         private final List<HttpConnection> connections =
                 nodes.stream().map(HttpConnection::new).toList();
         private final Random random;
-        /** Whether the last request was repeated though it may have been done. */
+        /** Whether the last request was retried after it may already have been applied. */
         private boolean repeated;
 
         Client(long seed) {
             random = new Random(seed);
         }
 
-        /** Null if nobody knows what came of it. */
+        /** Sends the request once; returns null if the outcome is unknown. */
         private @Nullable Answer once(String method, String path, String body) {
             try {
                 Answer answer = connections
@@ -74,7 +74,7 @@ final class LeasedQueue {
             }
         }
 
-        /** Asks until it is known to be done, or cannot be done. */
+        /** Retries the request until it definitely succeeds or fails permanently. */
         private Answer certainly(String method, String path, String body) {
             repeated = false;
             Answer answer = once(method, path, body);
@@ -87,7 +87,7 @@ final class LeasedQueue {
         }
     }
 
-    /** Nothing was done, and another time it may be. */
+    /** Whether the request was not applied and can be retried. */
     private static boolean isRefused(Answer answer) {
         return (answer.status() >= 500 || answer.status() == 429)
                 && answer.body().contains(NOT_APPLIED);
@@ -102,7 +102,7 @@ final class LeasedQueue {
                                 .formatted(LEASE_SECONDS, MAX_DELIVERIES));
     }
 
-    /** Every other message is of one of its groups. */
+    /** Returns a sender that assigns half of its messages to one of its groups. */
     Clients.Turn sender(int number) {
         var client = new Client(number);
         return () -> {
@@ -125,7 +125,7 @@ final class LeasedQueue {
             if (answer.status() == 201) {
                 checker.sent(value, json(answer).path("ids").path(0).asText());
             } else {
-                history.wrong("a send with a key was answered " + answer);
+                history.wrong("a send with a key returned " + answer);
             }
             Clients.pause(PAUSE_MILLIS);
         };
@@ -136,7 +136,9 @@ final class LeasedQueue {
         return () -> lease(client, false);
     }
 
-    /** @param diligent acknowledges what can be */
+    /**
+     * @param alwaysAck whether to acknowledge every message that is not poison
+     */
     private void lease(Client client, boolean diligent) {
         checker.leaseBegins();
         long asked = System.nanoTime();
@@ -159,7 +161,7 @@ final class LeasedQueue {
         } else if (answer != null && isRefused(answer)) {
             Clients.pause(PAUSE_MILLIS);
         } else if (answer != null && answer.status() != 204) {
-            history.wrong("a lease was answered " + answer);
+            history.wrong("a lease returned " + answer);
         }
         checker.leaseEnded(answer != null);
         leased.forEach((delivery, message) -> work(client, delivery, message, diligent));
@@ -188,7 +190,7 @@ final class LeasedQueue {
             }
             Clients.pause(TimeUnit.SECONDS.toMillis(LEASE_SECONDS) / 2);
             settle(client, delivery, receipt, End.ACK, "/ack");
-        } // else it is forgotten, and comes again when its lease ends
+        } // otherwise the message is abandoned, and redelivered when its lease expires
     }
 
     private void settle(Client client, Delivery delivery, String receipt, End end, String how) {
@@ -197,14 +199,18 @@ final class LeasedQueue {
         Answer answer = client.certainly("POST", path, "");
         boolean stale = answer.status() == 409;
         if (!stale && answer.status() != 204) {
-            history.wrong("a delivery was settled by " + how + " and answered " + answer);
+            history.wrong("a delivery was settled by " + how + " and returned " + answer);
         } else if (!stale
-                || !client.repeated) { // what was done without an answer may be called stale when it is repeated
+                || !client.repeated) { // a retry of a request that was applied without a response may be reported as
+                                       // stale
             checker.settled(delivery, stale, System.nanoTime());
         }
     }
 
-    /** Works until nothing is left but what is set aside, and says what was wrong. Senders and workers have ended. */
+    /**
+     * Processes messages until only dead letters are left, then reports the violations. Senders and workers must have
+     * stopped.
+     */
     void finish() {
         var client = new Client(1);
         JsonNode queue = json(client.certainly("GET", PATH, ""));
@@ -229,7 +235,7 @@ final class LeasedQueue {
         }
         checker.end(dead, queue.path("sent").asLong()).forEach(history::wrong);
         checker.figures().forEach(history::figure);
-        history.figure("messages set aside", dead.size());
+        history.figure("messages dead-lettered", dead.size());
     }
 
     private static JsonNode dead(Client client) {
@@ -241,7 +247,7 @@ final class LeasedQueue {
         try {
             return JSON.readTree(answer.body());
         } catch (IOException e) {
-            throw new IllegalStateException("no JSON: " + answer, e);
+            throw new IllegalStateException("not JSON: " + answer, e);
         }
     }
 }

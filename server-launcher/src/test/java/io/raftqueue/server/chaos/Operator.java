@@ -11,9 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** The procedures of the manual, done as it says, by somebody who trusts {@code /readyz} and looks at nothing else. */
+/** Performs the manual's procedures exactly, like an operator who relies on {@code /readyz} alone. */
 final class Operator {
-    /** All members are ready again so long after a step: mostly within seconds, but some start slowly on a busy machine. */
+    /**
+     * Time for all members to be ready after a step. It usually takes seconds, but startup can be slow on a busy
+     * machine.
+     */
     private static final Duration READY = Duration.ofSeconds(120);
 
     private static final Duration STOPPED = Duration.ofSeconds(30);
@@ -31,14 +34,14 @@ final class Operator {
     private int copies;
     private Duration longest = Duration.ZERO;
 
-    /** When one went on, by {@link System#nanoTime()}. */
+    /** The interval of a rolling restart, in {@link System#nanoTime()}. */
     record Restarts(long from, long to) {}
 
     /** How the membership is changed. */
     private enum Way {
         HTTP,
         JMX,
-        /** By its own start line. */
+        /** Through the new member's -paddr flag. */
         PADDR;
 
         Way next() {
@@ -55,7 +58,7 @@ final class Operator {
         this.settings = settings;
     }
 
-    /** When the last of its members is ready, the step has ended. */
+    /** Performs a step and waits until all members are ready. */
     void step(FaultKind kind) throws IOException, InterruptedException {
         Place place = cluster.anyPreferringTheLeader();
         switch (kind) {
@@ -72,7 +75,7 @@ final class Operator {
             case MOVE -> move(place);
             case MOVE_ALL -> moveAll();
             case RESTORE -> restoreElsewhere();
-            default -> throw new IllegalArgumentException(kind + " is no step of an operator");
+            default -> throw new IllegalArgumentException(kind + " is not an operator step");
         }
         awaitReady("after '" + kind + "'", cluster.members());
     }
@@ -86,7 +89,7 @@ final class Operator {
                     READY.minusNanos(System.nanoTime() - began),
                     () -> {
                         if (!place.isRunning()) {
-                            throw new NotRecoveredException(place + " ended " + when + ": " + place.process());
+                            throw new NotRecoveredException(place + " exited " + when + ": " + place.process());
                         }
                         return place.isReady();
                     });
@@ -100,7 +103,7 @@ final class Operator {
         log.say("  SIGTERM " + place);
         int code = place.terminate(STOPPED);
         if (code != 0 && code != 128 + 15) {
-            throw new NotRecoveredException(place + " ended with " + code + " after SIGTERM");
+            throw new NotRecoveredException(place + " exited with " + code + " after SIGTERM");
         }
     }
 
@@ -126,7 +129,7 @@ final class Operator {
         startEmpty(place);
     }
 
-    /** The same line, if it leads to the cluster: a first -leader's does not. */
+    /** Starts with the same command line if that leads to the cluster, which the bootstrap node's -leader does not. */
     private void startEmpty(Place place) throws InterruptedException {
         List<Place> others = new ArrayList<>(cluster.members());
         others.remove(place);
@@ -136,17 +139,20 @@ final class Operator {
         startAndAwait(place);
     }
 
-    /** The page forbids it, and people do it. The others notice that it has forgotten something, and it says what to do. */
+    /**
+     * Restores an outdated copy of a directory, which the manual forbids but people do. The other members detect the
+     * missing entries, and the node reports the remedy.
+     */
     private void putBackOldCopy(Place place) throws IOException, InterruptedException {
         Path copy = copyOf(place);
         settings.hold(random, 3);
         stop(place);
         place.wipe();
-        log.say("  " + place + " gets back its old directory");
+        log.say("  " + place + " is restored from its old directory");
         Files.move(copy, place.directory());
         place.start();
         cluster.await(
-                () -> place + " is ready, or says what to do: " + place.readiness(),
+                () -> place + " is ready or reports the remedy: " + place.readiness(),
                 READY,
                 () -> place.isReady() || place.readiness().body().contains(ADVICE));
         if (!place.isReady()) {
@@ -168,14 +174,14 @@ final class Operator {
     private void add(Place place) throws IOException, InterruptedException {
         way = way.next();
         place.rename();
-        log.say("  " + place + " is new, brought in by " + way);
+        log.say("  " + place + " is new, added through " + way);
         place.begin(way == Way.PADDR ? Begin.through(cluster.any()) : Begin.WAITING);
         place.start();
         if (way != Way.PADDR) {
             change("join of " + place, () -> way == Way.HTTP ? joinByHttp(place) : joinByJmx(place));
         }
         cluster.members().add(place);
-        awaitReady("after it was brought in", List.of(place));
+        awaitReady("after it was added", List.of(place));
     }
 
     private boolean joinByHttp(Place place) throws IOException {
@@ -197,10 +203,10 @@ final class Operator {
                     ? JmxOperation.call(lab, asked, "remove", place.id())
                     : done(asked.ask("DELETE", "/members/" + place.id() + "?timeout=20s", CHANGE_MILLIS), 204, 404);
         });
-        cluster.await(() -> place + " says that it was removed", READY, place::saysRemoved);
+        cluster.await(() -> place + " reports that it was removed", READY, place::saysRemoved);
     }
 
-    /** Asked again until it is done: an answer may be lost. */
+    /** Retries a membership change until it is done, because a response may be lost. */
     private void change(String what, Cluster.Condition done) throws InterruptedException {
         cluster.await(() -> what, READY, () -> {
             try {
@@ -212,7 +218,7 @@ final class Operator {
         });
     }
 
-    /** What was said of it; before that there may be a long command. */
+    /** Returns the end of the error's first line, which may start with a long command. */
     private static String brief(IOException e) {
         String line = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
         return line.substring(Math.max(0, line.length() - 300));
@@ -233,14 +239,14 @@ final class Operator {
         awaitReady("without " + place, cluster.members());
     }
 
-    /** With its directory, and a line that brings it in. */
+    /** Removes a member and restarts it with its directory and a command line that rejoins. */
     private void removeAndReturn(Place place) throws IOException, InterruptedException {
         remove(place);
         stop(place);
         settings.hold(random, 2);
         place.begin(Begin.through(cluster.otherThan(place)));
         place.start();
-        if (place.isEmbedded()) { // it does not ask by itself to be let in again: its log says that it was removed
+        if (place.isEmbedded()) { // an embedded node does not rejoin automatically, because its log records the removal
             change("return of " + place, () -> joinByHttp(place));
         }
         awaitReady("after its return", List.of(place));
@@ -253,7 +259,7 @@ final class Operator {
         Place to = cluster.freePlace().orElseThrow();
         stop(from);
         Place.rotate(List.of(from, to));
-        log.say("  " + to + " lives at " + to.raftAddress() + " now");
+        log.say("  " + to + " moved to " + to.raftAddress() + "");
         cluster.members().set(cluster.members().indexOf(from), to);
         if (to.begin().flag().startsWith("-members=")) {
             to.begin(Begin.members(cluster.members()));
@@ -267,7 +273,7 @@ final class Operator {
             stop(place);
         }
         Place.rotate(order);
-        log.say("  they live at each other's addresses now: " + order);
+        log.say("  members swapped addresses: " + order);
         Begin all = Begin.members(cluster.members());
         for (Place place : order) {
             place.begin(all);
@@ -290,7 +296,7 @@ final class Operator {
         return rollingRestarts;
     }
 
-    /** Until all members were ready again. */
+    /** Returns the longest time until all members were ready again. */
     Duration longestUntilReady() {
         return longest;
     }

@@ -11,14 +11,14 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client with a queue that nobody else uses, so it knows what each answer must be, through whichever node. The queue comes
- * and goes, is purged and looked at, and its messages have any size. After an unknown outcome the client goes on with
- * another queue, and deletes the old one when it can.
+ * A client with a private queue, so it can predict every response from any node. The queue is created, deleted, purged
+ * and browsed, and its messages have any size. After an unknown outcome the client switches to a new queue and deletes
+ * the old one later.
  */
 final class OwnQueue {
     private static final int PATIENCE_MILLIS = 70_000;
     private static final int MANY = 20;
-    /** A queue in which nothing ever is. */
+    /** A queue that is always empty. */
     private static final String FORSAKEN = "/queues/forsaken";
 
     private final List<HttpConnection> nodes;
@@ -42,7 +42,7 @@ final class OwnQueue {
         return "/queues/" + owner + "-" + queues;
     }
 
-    /** One request, and whether its answer is right. */
+    /** Makes one request and checks its response. */
     void once() {
         int turn = waiting.size() > MANY ? 60 : random.nextInt(100);
         try {
@@ -77,7 +77,7 @@ final class OwnQueue {
         String text = Texts.of(++number);
         Answer answer = ask("POST", path() + "/messages", text);
         if (answer != null) {
-            expect(answer.status() == 201, "a send was answered", answer);
+            expect(answer.status() == 201, "a send returned", answer);
             there = true;
             waiting.add(text);
         }
@@ -98,9 +98,10 @@ final class OwnQueue {
     }
 
     /**
-     * Whether these are the first that wait. Fewer may come than were asked for, but not none.
+     * Checks that the response holds the first waiting messages. It may hold fewer than requested, but at least one if
+     * any is waiting.
      *
-     * @param ofNone the status when nothing waits
+     * @param emptyStatus the expected status if the queue is empty
      */
     private boolean begins(Answer answer, int most, int ofNone) throws IOException {
         List<String> texts = Texts.in(answer);
@@ -111,8 +112,8 @@ final class OwnQueue {
                 && texts.isEmpty() == waiting.isEmpty();
         return expect(
                 right,
-                "%d waited%s, answered were".formatted(waiting.size(), there ? "" : " and there was no queue"),
-                new Answer(answer.status(), brief(texts) + " and not " + brief(new ArrayList<>(waiting))));
+                "%d were waiting%s, the response was".formatted(waiting.size(), there ? "" : " and there was no queue"),
+                new Answer(answer.status(), brief(texts) + " instead of " + brief(new ArrayList<>(waiting))));
     }
 
     private static String brief(List<String> texts) {
@@ -125,7 +126,7 @@ final class OwnQueue {
             boolean right = there
                     ? answer.body().strip().equals("{\"purged\":" + waiting.size() + "}")
                     : answer.status() == 404;
-            expect(right, waiting.size() + " waited, a purge was answered", answer);
+            expect(right, waiting.size() + " were waiting, a purge returned", answer);
             waiting.clear();
         }
     }
@@ -133,7 +134,7 @@ final class OwnQueue {
     private void delete() throws IOException {
         Answer answer = ask("DELETE", path(), "");
         if (answer != null) {
-            expect(answer.status() == (there ? 204 : 404), "a deletion was answered", answer);
+            expect(answer.status() == (there ? 204 : 404), "a delete returned", answer);
             there = false;
             waiting.clear();
             queues += random.nextInt(2);
@@ -146,7 +147,7 @@ final class OwnQueue {
         }
     }
 
-    /** A client that waits for a message, and goes. */
+    /** Starts a long poll and disconnects. */
     private void hangUp() throws IOException {
         if (ask("PUT", FORSAKEN, "{}") != null) {
             any().abandon("POST", FORSAKEN + "/receive?wait=30s");
@@ -158,9 +159,9 @@ final class OwnQueue {
     }
 
     /**
-     * Null if surely nothing was applied.
+     * Sends a request; returns null if it was definitely not applied.
      *
-     * @throws IOException if nobody knows
+     * @throws IOException if the outcome is unknown
      */
     private @Nullable Answer ask(String method, String path, String body) throws IOException {
         Answer answer;

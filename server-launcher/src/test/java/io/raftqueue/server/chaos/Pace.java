@@ -3,7 +3,9 @@ package io.raftqueue.server.chaos;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** So many turns a second for all threads together. Who is held up leaves its turns to the others; none are saved up. */
+/**
+ * A rate limiter shared by threads. A delayed thread's permits go to the others, and unused permits do not accumulate.
+ */
 final class Pace {
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -15,14 +17,14 @@ final class Pace {
     }
 
     /**
-     * For takes: some more than are sent, so that what waits becomes less, but not as many as possible. What is under way
-     * when a process is killed has an unknown outcome.
+     * Returns a limiter for takes: somewhat faster than the sends so that the backlog shrinks, but bounded, because
+     * every take in flight when a process is killed has an unknown outcome.
      */
     static Pace ofTakes(int sendsPerSecond) {
         return new Pace(sendsPerSecond + Math.max(5, sendsPerSecond / 4));
     }
 
-    /** Returns when it is this caller's turn. */
+    /** Blocks until a permit is available. */
     void awaitTurn() {
         long turn = nextTurn();
         for (long left = turn - System.nanoTime(); left > 0; left = turn - System.nanoTime()) {

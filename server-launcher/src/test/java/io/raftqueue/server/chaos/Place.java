@@ -22,9 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where one node lives: its addresses, its disk and its clock stay, while the processes there come and go. The member who
- * lives here may move to another place, or be followed by another one. Some members are the jar, the others a program that
- * embeds the library.
+ * A slot for one node. Its addresses, disk and clock stay fixed while processes start and stop. Its member may move to
+ * another slot or be replaced. Some members run the jar, and others a program that embeds the library.
  */
 final class Place {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -45,13 +44,15 @@ final class Place {
     private int processesEnded;
 
     /**
-     * Who lives here.
+     * The member in this slot.
      *
-     * @param begin stays in its start line, as an operator keeps it
+     * @param startMode stays on its command line, as an operator would leave it
      */
     private record Member(String id, boolean embedded, Begin begin) {}
 
-    /** @param rate sends a second of the clients inside, if it is a program that has some */
+    /**
+     * @param rate the sends per second of the embedded clients, if this member has any
+     */
     Place(Path run, NetworkLab lab, int number, boolean embedded, Optional<Secrets> secrets, int rate, ChaosLog log)
             throws IOException {
         this.run = run;
@@ -70,18 +71,18 @@ final class Place {
         return number;
     }
 
-    /** The member's name. */
+    /** Returns the member's id. */
     String id() {
         return member.id();
     }
 
-    /** Another member will live here. */
+    /** Assigns a new id, so that the next start is a different member. */
     void rename() {
         renamed++;
         member = new Member("node" + (number + 1) + "-" + renamed, member.embedded(), member.begin());
     }
 
-    /** The jar runs here, as the member that lives at that other place, with its line. */
+    /** Makes this slot run the jar with the id and start mode of the other slot's member. */
     void nameAs(Place other) {
         member = new Member(other.id(), false, other.begin());
     }
@@ -90,12 +91,12 @@ final class Place {
         return member.begin();
     }
 
-    /** Changes the start line. */
+    /** Changes the start mode on the command line. */
     void begin(Begin begin) {
         member = new Member(member.id(), member.embedded(), begin);
     }
 
-    /** The members of these places, all stopped, move on with their directories: each to the next place given. */
+    /** Moves each member, with its directory, to the next slot in the list. All must be stopped. */
     static void rotate(List<Place> places) throws IOException {
         List<Member> moving = places.stream().map(place -> place.member).toList();
         for (Place place : places) {
@@ -130,7 +131,7 @@ final class Place {
         return lab.httpAddress(number);
     }
 
-    /** With the same line as ever, but for what was changed since by {@link #begin(Begin)}. */
+    /** Starts the member with its usual command line and its current start mode. */
     void start() {
         starts++;
         String flags = "-id=" + id() + " " + lab.flags(number) + " -dir=" + directory();
@@ -174,7 +175,7 @@ final class Place {
     NodeProcess process() {
         NodeProcess running = process;
         if (running == null) {
-            throw new IllegalStateException("nothing runs at place " + (number + 1));
+            throw new IllegalStateException("nothing is running in slot " + (number + 1));
         }
         return running;
     }
@@ -184,7 +185,7 @@ final class Place {
         ended();
     }
 
-    /** SIGTERM; what it ends with. Killed if it does not end. */
+    /** Sends SIGTERM and returns the exit code. Fails if the process does not exit in time. */
     int terminate(Duration patience) throws IOException, InterruptedException {
         NodeProcess running = process();
         int code = running.terminate(patience);
@@ -203,7 +204,7 @@ final class Place {
         return processesEnded;
     }
 
-    /** What it says, and that it does not run any more. */
+    /** Kills the process, if any, and saves its output. */
     void close() throws IOException, InterruptedException {
         if (process != null) {
             kill();
@@ -233,7 +234,7 @@ final class Place {
         }
     }
 
-    /** GET /stats as any process outside sees it; a missing node while there is no answer. */
+    /** Returns the response to GET /stats, or a missing node if there is none. */
     JsonNode stats() {
         try {
             Answer answer = ask("GET", "/stats", PATIENCE_MILLIS);
@@ -247,7 +248,7 @@ final class Place {
         return isRunning() && readiness().status() == 200;
     }
 
-    /** What /readyz says. */
+    /** Returns the response to GET /readyz. */
     Answer readiness() {
         try {
             return ask("GET", "/readyz", PATIENCE_MILLIS);
@@ -256,7 +257,7 @@ final class Place {
         }
     }
 
-    /** Whether it may be stopped after its removal: the jar's log says so, a program asks. */
+    /** Whether the member reports its removal and may be stopped: the jar in its log, an embedded member in /readyz. */
     boolean saysRemoved() {
         return member.embedded()
                 ? readiness().body().contains(" removed from cluster")

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** What a run came to. Green needs both: nothing wrong, and enough trouble to have shown it. */
+/** The result of a run. It passes only if there were no violations and enough faults to expose any. */
 record Report(
         ChaosRun.Settings settings,
         Duration took,
@@ -17,18 +17,18 @@ record Report(
         long longestGapOfRestarts,
         History history,
         List<String> verdicts) {
-    /** One HTTP client that takes; inside a program that embeds the library one more, eight who work and eight who give up. */
+    /** One HTTP consumer, plus in an embedded member one polling, eight processing and eight cancelling takes. */
     private static final int TAKERS_PER_PROCESS = 18;
 
     static final int LEAST_LEADER_CHANGES = 3;
     private static final double LEAST_ANSWERED_PERCENT = 60;
     private static final double MOST_UNKNOWN_TAKES_PERCENT = 0.01;
 
-    /** Why this run shows nothing; empty when it is valid. */
+    /** Returns the reasons why this run is inconclusive, or an empty list if it is valid. */
     List<String> invalid() {
         List<String> reasons = new ArrayList<>();
         if (history.answeredPercent() < LEAST_ANSWERED_PERCENT) {
-            reasons.add("only %.1f %% of the calls were answered".formatted(history.answeredPercent()));
+            reasons.add("only %.1f %% of the calls succeeded".formatted(history.answeredPercent()));
         }
         if (leaderChanges < LEAST_LEADER_CHANGES) {
             reasons.add("only " + leaderChanges + " leader changes");
@@ -38,14 +38,13 @@ record Report(
                 reasons.add("only " + times + " times: " + kind);
             }
         });
-        // One of a short run is more than a ten-thousandth of its takes.
+        // In a short run, a single such take would exceed the limit.
         if (!settings.brief() && history.unknownTakesPercent() > MOST_UNKNOWN_TAKES_PERCENT) {
-            reasons.add(
-                    "%.4f %% of the takes were answered 'outcome unknown'".formatted(history.unknownTakesPercent()));
+            reasons.add("%.4f %% of the takes had an unknown outcome".formatted(history.unknownTakesPercent()));
         }
         if (history.cutTakes() > (long) TAKERS_PER_PROCESS * processesEnded) {
-            reasons.add(
-                    "%d takes were cut off, and only %d processes ended".formatted(history.cutTakes(), processesEnded));
+            reasons.add("%d takes were interrupted, but only %d processes exited"
+                    .formatted(history.cutTakes(), processesEnded));
         }
         if (history.figures().getOrDefault("messages acknowledged by workers", 0L) == 0) {
             reasons.add("no worker acknowledged anything");
@@ -72,21 +71,21 @@ record Report(
         line(text, "sends of unknown outcome", history.unknownSends());
         line(text, "messages taken", history.taken());
         line(text, "found empty", history.empty());
-        line(text, "processes ended", processesEnded);
-        line(text, "takes cut off with a process", history.cutTakes());
+        line(text, "processes stopped", processesEnded);
+        line(text, "takes interrupted by a process exit", history.cutTakes());
         line(
                 text,
-                "takes answered 'outcome unknown'",
+                "takes of unknown outcome",
                 "%d (%.4f %%)".formatted(history.unknownTakes(), history.unknownTakesPercent()));
         line(
                 text,
-                "messages gone with such a take",
+                "messages consumed by such takes",
                 "%d (%.4f %%)".formatted(history.missing(), history.goneUnseenPercent()));
         history.figures().forEach((what, number) -> line(text, what, number));
-        line(text, "calls answered", "%.1f %%".formatted(history.answeredPercent()));
+        line(text, "calls that succeeded", "%.1f %%".formatted(history.answeredPercent()));
         line(text, "longest gap without an acknowledgement", history.longestGapMillis() + " ms");
         line(text, "longest such gap in a rolling restart", longestGapOfRestarts + " ms");
-        line(text, "longest until ready after a step", longestUntilReady.toMillis() + " ms");
+        line(text, "longest time to ready after a step", longestUntilReady.toMillis() + " ms");
         line(text, "verdicts", verdicts.isEmpty() ? "none: nothing lost, doubled, reordered, wrongly empty" : verdicts);
         invalid().forEach(reason -> line(text, "INVALID", reason));
         return text.toString();

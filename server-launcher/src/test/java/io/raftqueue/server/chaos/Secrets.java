@@ -20,12 +20,12 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * The certificates and the token of a run in which everybody speaks TLS. The clients of all processes of the run find
- * them by a system property.
+ * The certificates and token of a run that uses TLS. Clients in all of the run's processes locate them through a system
+ * property.
  */
 final class Secrets {
     private static final String PROPERTY = "chaos.secrets";
-    /** By directory. */
+    /** Cached credentials, by directory. */
     private static final Map<String, OfClient> READ = new ConcurrentHashMap<>();
 
     private final Path directory;
@@ -35,7 +35,7 @@ final class Secrets {
         this.directory = directory;
     }
 
-    /** Makes them, and uses them for the clients of this process. */
+    /** Creates the secrets and enables them for the clients of this process. */
     static Secrets create(Path directory) throws IOException {
         Files.createDirectories(directory);
         var secrets = new Secrets(directory);
@@ -51,8 +51,8 @@ final class Secrets {
     }
 
     /**
-     * What a member's start line has. Its certificate is good for years, because clocks jump, and at every place of the
-     * network, because members move.
+     * Issues a member's certificate and returns its flags. The certificate is valid for years, because clocks jump, and
+     * for every address in the network, because members move.
      */
     String flags(String id, NetworkLab lab) {
         Path file = directory.resolve(id + ".pem");
@@ -72,23 +72,23 @@ final class Secrets {
         return " -tls=" + file + " -access=" + access();
     }
 
-    /** For another process with clients. */
+    /** Returns the JVM flags that enable the secrets in another client process. */
     List<String> jvmFlags() {
         return List.of("-D" + PROPERTY + "=" + directory);
     }
 
-    /** The clients of this process go on without TLS. */
+    /** Disables TLS for the clients of this process. */
     void forget() {
         System.clearProperty(PROPERTY);
     }
 
-    /** What the clients of this process need; nothing in a run without TLS. */
+    /** Returns the credentials for this process's clients, or empty in a run without TLS. */
     static Optional<OfClient> ofClients() {
         return Optional.ofNullable(System.getProperty(PROPERTY))
                 .map(directory -> READ.computeIfAbsent(directory, each -> OfClient.read(Path.of(each))));
     }
 
-    /** What a client needs. */
+    /** The credentials of a client. */
     record OfClient(SSLSocketFactory sockets, String token) {
         private static OfClient read(Path directory) {
             try {
@@ -100,7 +100,7 @@ final class Secrets {
             }
         }
 
-        /** TLS over a socket that is connected. The name is not compared: members move from place to place. */
+        /** Layers TLS over a connected socket. The host name is not verified, because members move between slots. */
         Socket over(Socket plain, String address) throws IOException {
             return sockets.createSocket(plain, address, plain.getPort(), true);
         }

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Messages of every size from 0 bytes to the limit of 1 MiB, each known by its number. */
+/** Generates messages of every size from 0 bytes to the 1 MiB limit, each determined by its number. */
 final class Texts {
     private static final int MOST_BYTES = 1 << 20;
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private Texts() {}
 
-    /** Small ones are as frequent as large ones: each doubling of the size has the same share. */
+    /** Returns a message whose size is log-uniform, so small messages are as frequent as large ones. */
     static String of(long number) {
         var random = new Random(number);
         int bytes = random.nextInt(16) == 0
@@ -24,13 +24,13 @@ final class Texts {
         return pattern.repeat(bytes / pattern.length() + 1).substring(0, bytes);
     }
 
-    /** The same with its number in front, so that no other message is equal. */
+    /** Returns the message prefixed with its number, so that it is unique. */
     static String unique(long number) {
         String text = "no. " + number + ": " + of(number);
         return text.substring(0, Math.min(MOST_BYTES, text.length()));
     }
 
-    /** The texts in an answer of {@code receive} or of a look at the queue; none if it is empty. */
+    /** Returns the payloads in a receive or browse response. */
     static List<String> in(HttpConnection.Answer answer) throws IOException {
         var texts = new ArrayList<String>();
         if (answer.status() == 200) {
@@ -41,7 +41,7 @@ final class Texts {
         return texts;
     }
 
-    /** Short enough for a verdict. */
+    /** Abbreviates a message for a violation report. */
     static String brief(String text) {
         return text.length() <= 40 ? "'" + text + "'" : "'" + text.substring(0, 30) + "…' of " + text.length();
     }

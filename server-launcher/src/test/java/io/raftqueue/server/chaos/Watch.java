@@ -9,7 +9,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Looks at every place several times a second: who leads in which term, and whether equal indexes have equal states. */
+/**
+ * Polls every slot several times a second, and checks that each term has one leader and that equal indexes have equal
+ * state hashes.
+ */
 final class Watch implements AutoCloseable {
     private static final long LOOK_MILLIS = 250;
 
@@ -58,7 +61,7 @@ final class Watch implements AutoCloseable {
         }
     }
 
-    /** Terms in which someone was seen leading, but for the first. */
+    /** Returns the number of terms in which a leader was observed, minus one. */
     int leaderChanges() {
         return Math.max(0, leaders.size() - 1);
     }

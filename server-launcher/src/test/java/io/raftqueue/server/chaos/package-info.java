@@ -1,4 +1,7 @@
-/** The jar, and programs that embed the library, under hours of faults; every call goes to the FIFO checker. */
+/**
+ * Chaos tests that run the jar and programs that embed the library under hours of injected faults. The FIFO checker
+ * verifies every call.
+ */
 @NullMarked
 package io.raftqueue.server.chaos;
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** A short command of the system, run to its end. */
+/** Runs a short system command to completion. */
 public final class Command {
     private Command() {}
 
@@ -13,9 +13,9 @@ public final class Command {
     }
 
     /**
-     * Runs it and returns what it printed.
+     * Runs the command and returns its output.
      *
-     * @throws IOException with what it printed, if there is no such command or it does not end with 0
+     * @throws IOException if the command does not exist or exits with a non-zero code; the message includes its output
      */
     public static String run(List<String> command, String input) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One datagram from one place of a lab to another. What is written to port 3001 is said on standard output. */
+/**
+ * Sends or receives one datagram between nodes of a lab. The receiver listens on port 3001 and reports an arrival on
+ * standard output.
+ */
 final class Datagram {
     private Datagram() {}
 

@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Ways from this JVM into the namespaces of a lab. A JVM cannot enter another network, but a file is the same in all of
- * them: each loopback port here is connected, through a Unix socket, to a small process in the lab's hub, which dials the
- * node.
+ * Forwards ports from this JVM into the namespaces of a lab. A JVM cannot enter another network namespace, but files
+ * are shared by all. So each local loopback port is connected through a Unix socket to a small helper process in the
+ * lab's hub, which connects to the node.
  */
 final class Doors implements AutoCloseable {
     private final Path directory;
@@ -52,12 +52,12 @@ final class Doors implements AutoCloseable {
         var doors = new Doors(directory, socket, helper);
         if (helper.getInputStream().read() < 0) {
             doors.close();
-            throw new IOException("the doors of the lab did not open: " + String.join(" ", command));
+            throw new IOException("the lab's port forwarder did not start: " + String.join(" ", command));
         }
         return doors;
     }
 
-    /** The loopback port behind which this address is. */
+    /** Returns the loopback port that forwards to this address. */
     synchronized int to(String host, int port) throws IOException {
         String target = host + " " + port;
         ServerSocketChannel door = open.get(target);
@@ -101,7 +101,10 @@ final class Doors implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** An error ends this one connection (or door), and so its two ends notice: as on any network. */
+    /**
+     * Runs the work on a daemon thread. An error ends only this connection or listener, which both ends notice as on a
+     * real network.
+     */
     private static void daemon(String name, Work work) {
         var thread = new Thread(
                 () -> {
@@ -116,7 +119,7 @@ final class Doors implements AutoCloseable {
         thread.start();
     }
 
-    /** Until either end closes; then both are closed. */
+    /** Copies until either end closes, then closes both. */
     private static void copy(SocketChannel from, SocketChannel to) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(16 * 1024);
         try (from;
@@ -145,14 +148,14 @@ final class Doors implements AutoCloseable {
         }
     }
 
-    /** The helper in the hub. It ends with the JVM that started it, whose end of the pipe is its standard input. */
+    /** Runs the helper in the hub. It exits with its parent JVM, which holds the other end of its standard input. */
     public static void main(String[] arguments) throws IOException {
         var listener =
                 ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(arguments[0]));
         serve(listener, "doors", Doors::dial);
         System.out.println();
         while (System.in.read() >= 0) {
-            // nothing is said there
+            // only waits for the end of input
         }
     }
 

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A wall clock that jumps while the processes started with {@link #environment()} run. The monotonic clock stays true: no
- * machine's jumps. The C source is {@code fake-clock.c} beside this class; it is compiled here. (Debian's libfaketime does
- * the same, but it takes a lock at each look at any clock, and a JVM under it takes ten times as long to start.)
+ * A wall clock that can jump while the processes started with {@link #environment()} run. As on a real machine, the
+ * monotonic clock is unaffected. This class compiles the resource {@code fake-clock.c}. Debian's libfaketime does the
+ * same, but takes a lock on every clock read, which makes JVM startup ten times slower.
  */
 public final class FakeClock {
     private final Path library;
@@ -28,15 +28,15 @@ public final class FakeClock {
         this.offset = offset;
     }
 
-    /** Whether this machine can do it: Linux, and a C compiler called {@code cc}. */
+    /** Whether this machine runs Linux and has a C compiler called {@code cc}. */
     public static boolean isAvailable() {
         return FaultyDisk.isAvailable();
     }
 
     /**
-     * A clock that is right at first.
+     * Creates a clock that initially has the correct time.
      *
-     * @param scratch an existing directory for the compiled library and the clock's file, removed by whoever made it
+     * @param scratch an existing directory for the compiled library and the clock's file, which the caller removes
      */
     public static FakeClock in(Path scratch) throws IOException {
         Path library = scratch.toRealPath().resolve("fake-clock.so");
@@ -65,12 +65,12 @@ public final class FakeClock {
         }
     }
 
-    /** What a process needs in its environment to live by this clock. */
+    /** Returns the environment variables that make a process use this clock. */
     public Map<String, String> environment() {
         return Map.of("LD_PRELOAD", library.toString(), "FAKE_CLOCK", offsetFile.toString());
     }
 
-    /** From now on the wall clock is off by this much, and runs on from there. */
+    /** Sets the wall clock's offset from the real time. */
     public synchronized void jump(Duration by) {
         offset.putLong(0, by.toNanos());
     }

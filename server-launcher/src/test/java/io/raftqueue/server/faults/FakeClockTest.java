@@ -12,7 +12,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A running JVM sees the jump on its wall clock, and not on the other one. */
+/** A running JVM sees the jump on its wall clock but not on its monotonic clock. */
 class FakeClockTest {
     @TempDir
     Path scratch;
@@ -42,7 +42,7 @@ class FakeClockTest {
         }
     }
 
-    /** Of its wall clock and of its monotonic clock, against ours. */
+    /** Returns the offsets in hours of the child's wall clock and monotonic clock from ours. */
     private static String hoursOff(Process asked, BufferedReader answers) throws IOException {
         asked.getOutputStream().write('\n');
         asked.getOutputStream().flush();

@@ -14,10 +14,10 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Makes one directory misbehave for the processes that are started with {@link #environment()}: slow or failing fsync,
- * failing and short writes, no space. Switched at any time while they run; a process that is started again finds the
- * switches as they are. Only these processes see it: no root, no mount. The C source is {@code faulty-disk.c} beside this
- * class; it is compiled here, so {@link #isAvailable()} asks for a C compiler.
+ * Injects disk faults into one directory for the processes started with {@link #environment()}: slow or failing fsync,
+ * failing or short writes, and no space. Faults can be toggled at any time and persist across process restarts. Only
+ * those processes are affected, and neither root nor a mount is needed. This class compiles the resource
+ * {@code faulty-disk.c}, so {@link #isAvailable()} checks for a C compiler.
  *
  * <pre>{@code
  * FaultyDisk disk = FaultyDisk.below(directory.resolve("node02"), scratch);
@@ -28,7 +28,7 @@ import java.util.Map;
  * }</pre>
  */
 public final class FaultyDisk {
-    /** What was done to the processes, to be sure that it was done at all. */
+    /** Counters of injected faults, with which a test verifies that a fault took effect. */
     public enum Count {
         SLOWED_FSYNCS,
         FAILED_FSYNCS,
@@ -63,7 +63,7 @@ public final class FaultyDisk {
         this.control = control;
     }
 
-    /** Whether this machine can do it: Linux, and a C compiler called {@code cc}. */
+    /** Whether this machine runs Linux and has a C compiler called {@code cc}. */
     public static boolean isAvailable() {
         if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {
             return false;
@@ -76,10 +76,10 @@ public final class FaultyDisk {
     }
 
     /**
-     * A healthy disk at first.
+     * Creates a disk that is initially healthy.
      *
-     * @param directory whose files misbehave, subdirectories included; it need not exist yet
-     * @param scratch an existing directory for the compiled library and the control file, removed by whoever made it
+     * @param directory the directory to inject faults into, including subdirectories; it need not exist yet
+     * @param scratch an existing directory for the compiled library and the control file, which the caller removes
      */
     public static FaultyDisk below(Path directory, Path scratch) throws IOException {
         Path real = realPath(directory);
@@ -105,7 +105,7 @@ public final class FaultyDisk {
             if (!failure.isEmpty()) {
                 throw new IOException("faulty-disk.c: " + failure);
             }
-            // By its name only once it is whole: tests may run at the same time.
+            // Rename only when complete, because tests may run concurrently.
             Files.move(unfinished, library);
         } finally {
             Files.deleteIfExists(source);
@@ -113,7 +113,7 @@ public final class FaultyDisk {
         }
     }
 
-    /** What it said if it failed, else nothing. */
+    /** Runs the command and returns its output if it failed, otherwise an empty string. */
     private static String run(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -125,7 +125,7 @@ public final class FaultyDisk {
         }
     }
 
-    /** As the kernel will name it, also if its last parts are not there yet. */
+    /** Returns the path as the kernel will report it, even if its last components do not exist yet. */
     private static Path realPath(Path directory) throws IOException {
         Path absolute = directory.toAbsolutePath().normalize();
         Path existing = absolute;
@@ -135,7 +135,7 @@ public final class FaultyDisk {
         return existing.toRealPath().resolve(existing.relativize(absolute)).normalize();
     }
 
-    /** What a process needs in its environment to be under this disk's influence. */
+    /** Returns the environment variables that subject a process to this disk's faults. */
     public Map<String, String> environment() {
         return Map.of(
                 "LD_PRELOAD", library.toString(),
@@ -143,7 +143,7 @@ public final class FaultyDisk {
                 "FAULTY_DISK_CONTROL", controlFile.toString());
     }
 
-    /** Each fsync and fdatasync takes this much longer; zero: no longer. */
+    /** Delays each fsync and fdatasync by this much; zero disables the delay. */
     public FaultyDisk slowFsync(Duration by) {
         return set(FSYNC_MILLIS, (int) by.toMillis());
     }
@@ -168,12 +168,15 @@ public final class FaultyDisk {
         return set(SHORT_WRITES, 1);
     }
 
-    /** As a full file system: what a file has can be written over, but no file can grow and none can be made (ENOSPC). */
+    /**
+     * Simulates a full file system: existing bytes can be overwritten, but growing or creating a file fails with
+     * ENOSPC.
+     */
     public FaultyDisk noSpace() {
         return set(NO_SPACE, 1);
     }
 
-    /** A healthy disk again. */
+    /** Clears all faults. */
     public FaultyDisk heal() {
         for (int setting : new int[] {FSYNC_MILLIS, FSYNC_ERROR, WRITE_ERROR, NAME_ERROR, SHORT_WRITES, NO_SPACE}) {
             set(setting, 0);
@@ -181,12 +184,12 @@ public final class FaultyDisk {
         return this;
     }
 
-    /** The number of calls that were tampered with, since the beginning. */
+    /** Returns the total number of calls affected by this kind of fault. */
     public int count(Count what) {
         return get(COUNTS + 4 * what.ordinal());
     }
 
-    /** The number of processes that came under the influence, since the beginning. */
+    /** Returns the total number of processes that have used this disk. */
     public int processes() {
         return get(MAPPED);
     }

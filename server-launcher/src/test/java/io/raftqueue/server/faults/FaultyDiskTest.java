@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is switched on here is what another JVM gets, in that directory only, and until it is switched off. */
+/** Checks that an enabled fault affects another JVM, only in that directory, and only until it is cleared. */
 class FaultyDiskTest {
     private FaultyDisk disk;
     private Process writer;
@@ -122,7 +122,9 @@ class FaultyDiskTest {
     void thereIsNoSpace() throws IOException {
         answer("write faulty/a 100");
         disk.noSpace();
-        assertThat(answer("write faulty/a 100")).as("over what is there").isEqualTo("wrote 100");
+        assertThat(answer("write faulty/a 100"))
+                .as("overwriting existing bytes")
+                .isEqualTo("wrote 100");
         assertThat(answer("write faulty/a 101")).isEqualTo("failed: No space left on device");
         assertThat(answer("append faulty/a 1")).isEqualTo("failed: No space left on device");
         assertThat(answer("write faulty/b 1")).isEqualTo("failed: faulty/b: No space left on device");
@@ -143,7 +145,7 @@ class FaultyDiskTest {
         assertThat(disk.count(Count.FAILED_NAMES)).isEqualTo(2);
     }
 
-    /** Does with files what it reads from stdin, as the log does. */
+    /** Executes file operations read from stdin, in the same way as the log does. */
     static final class Writer {
         private Writer() {}
 

@@ -17,12 +17,12 @@ import java.util.List;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * An ext4 file system of its own, in a file, mounted through a loop device: it can be full, and its power can be cut.
- * Needs root, loop devices and python3, see {@link #isAvailable()}. Unmounted and removed by {@link #close()}, and when
- * this JVM is asked to end before.
+ * An ext4 file system in a file, mounted through a loop device, that can be filled up or lose power. Requires root,
+ * loop devices and python3; see {@link #isAvailable()}. It is unmounted and removed by {@link #close()}, or at JVM
+ * shutdown.
  */
 public final class LoopDisk implements Closeable {
-    /** EXT4_IOC_SHUTDOWN with NOLOGFLUSH: what is not on the device now will never be, the journal included. */
+    /** EXT4_IOC_SHUTDOWN with NOLOGFLUSH discards everything not yet on the device, including the journal. */
     private static final String SHUT_DOWN = """
         import fcntl, os, struct, sys
         for fd in [os.open(path, os.O_RDONLY) for path in sys.argv[1:]]:
@@ -42,7 +42,7 @@ public final class LoopDisk implements Closeable {
         this.mountPoint = mountPoint;
     }
 
-    /** Whether this machine lets us: tried with a disk of its own, cut and mounted again. */
+    /** Whether this machine supports loop disks, tested by cutting and remounting a scratch disk. */
     public static boolean isAvailable() throws IOException {
         if (!"root".equals(System.getProperty("user.name")) || !Files.exists(Path.of("/dev/loop-control"))) {
             return false;
@@ -62,23 +62,23 @@ public final class LoopDisk implements Closeable {
     }
 
     /**
-     * Makes and mounts one.
+     * Creates and mounts a disk.
      *
-     * @param image a file that does not exist yet; it takes only what is used of its size
-     * @param mountPoint a directory, made if it does not exist
+     * @param image the sparse file to create
+     * @param mountPoint a directory, created if it does not exist
      */
     public static LoopDisk mount(Path image, Path mountPoint, int megabytes) throws IOException {
         LoopDisk disk = new LoopDisk(image.toAbsolutePath(), mountPoint.toAbsolutePath());
         Files.createDirectories(disk.mountPoint);
         run("truncate", "-s", megabytes + "M", disk.image.toString());
-        // No blocks kept back for root: what is free is free for the node.
+        // Reserve no blocks for root, so that all free space is available to the node.
         run("mkfs.ext4", "-q", "-F", "-m", "0", disk.image.toString());
         Runtime.getRuntime().addShutdownHook(disk.atExit);
         disk.mount();
         return disk;
     }
 
-    /** Cuts the power of all of them at once: from now on nothing reaches them, and every write and fsync fails. */
+    /** Cuts the power of all disks at once. From then on every write and fsync fails. */
     public static void cut(List<LoopDisk> disks) throws IOException {
         var command = new ArrayList<>(List.of("python3", "-c", SHUT_DOWN));
         disks.forEach(disk -> command.add(disk.mountPoint.toString()));
@@ -98,16 +98,16 @@ public final class LoopDisk implements Closeable {
     }
 
     /**
-     * Somebody else's file takes the room until so many bytes are free.
+     * Fills the disk with a ballast file until the given number of bytes is free.
      *
-     * @param free 0 for not even one block
+     * @param free the bytes to leave free; 0 leaves not even one block
      */
     public void fillUpTo(long free) throws IOException {
         Path ballast = mountPoint.resolve(BALLAST);
         long size = Files.exists(ballast) ? Files.size(ballast) : 0;
         long tooMuch = usableBytes() - free;
         if (tooMuch > MARGIN) {
-            long bytes = tooMuch - (free == 0 ? MARGIN : 0); // blocks for the file's own map
+            long bytes = tooMuch - (free == 0 ? MARGIN : 0); // leaves blocks for the file's own extent map
             run("fallocate", "-o", Long.toString(size), "-l", Long.toString(bytes), ballast.toString());
         }
         if (free == 0) {
@@ -130,15 +130,15 @@ public final class LoopDisk implements Closeable {
         }
     }
 
-    /** Gives back what {@link #fillUpTo} took. */
+    /** Releases the space that {@link #fillUpTo} took. */
     public void free() throws IOException {
         Files.deleteIfExists(mountPoint.resolve(BALLAST));
     }
 
     public synchronized void mount() throws IOException {
         if (isHeldElsewhere()) {
-            // A file system whose power was cut stays so until nobody has it mounted. What had reached it is in the
-            // image.
+            // A file system stays shut down until its last mount is gone. The image holds everything that reached the
+            // device.
             Path copy = image.resolveSibling(image.getFileName() + ".copy");
             run("cp", "--sparse=always", image.toString(), copy.toString());
             Files.move(copy, image, StandardCopyOption.REPLACE_EXISTING);
@@ -147,10 +147,10 @@ public final class LoopDisk implements Closeable {
         mounted = true;
     }
 
-    /** Whoever entered a mount namespace of its own meanwhile took this mount along, and has it still. */
+    /** Whether a process that created its own mount namespace in the meantime still holds this mount. */
     private boolean isHeldElsewhere() {
         try {
-            // The loop device goes a moment after the mount.
+            // The loop device is detached shortly after the unmount.
             await().atMost(Duration.ofSeconds(1))
                     .pollInterval(Duration.ofMillis(20))
                     .until(() ->
@@ -161,7 +161,7 @@ public final class LoopDisk implements Closeable {
         }
     }
 
-    /** With what the page cache held of it; nobody may use it any more. */
+    /** Unmounts the disk and drops its page cache. No process may still be using it. */
     public synchronized void unmount() throws IOException {
         run("umount", mountPoint.toString());
         mounted = false;
@@ -176,7 +176,7 @@ public final class LoopDisk implements Closeable {
         Runtime.getRuntime().removeShutdownHook(atExit);
     }
 
-    /** Lazily: processes on it may still run. */
+    /** Unmounts lazily, because processes may still be using the disk. */
     private void unmountAtExit() {
         try {
             run("umount", "-l", mountPoint.toString());
@@ -186,7 +186,7 @@ public final class LoopDisk implements Closeable {
         }
     }
 
-    /** What it said. */
+    /** Runs the command and returns its output. */
     private static String run(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -6,15 +6,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * One network namespace per node and one for the bridge between them. All links are born inside these namespaces, so the
- * network of the machine is not touched, two runs may use the same addresses, and with the namespaces everything goes.
- * The process id is in the names: what a killed run left behind is found and removed by the next one.
+ * One network namespace per node, and one for the bridge between them. All links are created inside these namespaces,
+ * so the host network is untouched, concurrent runs can use the same addresses, and deleting the namespaces removes
+ * everything. The names contain the process id, so that the next run can find and remove the leftovers of a killed run.
  */
 final class Namespaces {
     private static final String PREFIX = "raftqueue-";
     private static final AtomicInteger LABS = new AtomicInteger();
 
-    /** No link has it, so what is sent to it arrives nowhere. */
+    /** A MAC address that no link has, so packets sent to it are dropped. */
     private static final String NOBODY = "02:00:00:00:00:ff";
 
     private final String name = PREFIX + ProcessHandle.current().pid() + "-" + LABS.incrementAndGet();
@@ -24,7 +24,9 @@ final class Namespaces {
         this.nodes = nodes;
     }
 
-    /** @throws IOException if this machine or this user cannot make namespaces; then nothing is left */
+    /**
+     * @throws IOException if this machine or user cannot create namespaces; nothing is left behind in that case
+     */
     static Namespaces make(int nodes) throws IOException {
         var namespaces = new Namespaces(nodes);
         try {
@@ -72,12 +74,12 @@ final class Namespaces {
         return "10.77.0.254";
     }
 
-    /** What stands before a command that is to run in a node's place. */
+    /** Returns the prefix that runs a command in a node's namespace. */
     List<String> enter(int node) {
         return enter(of(node));
     }
 
-    /** The same for the place that reaches every node, and is never cut. */
+    /** Returns the prefix that runs a command in the hub, which always reaches every node. */
     List<String> enterHub() {
         return enter(hub());
     }
@@ -91,8 +93,8 @@ final class Namespaces {
     }
 
     /**
-     * From now on nothing of what one node sends arrives at the others given. Silent, as a broken cable is: the sender's
-     * packets go to a link address that nobody has.
+     * Silently drops all packets from one node to the given nodes, like a broken cable, by directing them to an unused
+     * MAC address.
      */
     void cut(int from, List<Integer> to) throws IOException {
         var batch = new StringBuilder();
@@ -120,7 +122,7 @@ final class Namespaces {
         }
     }
 
-    /** Removes the namespaces so named, and ends what still runs in them: that was started for them. */
+    /** Deletes the namespaces with this prefix and kills the processes that were started in them. */
     private static void remove(String prefix) throws IOException {
         for (String namespace : names()) {
             if (namespace.equals(prefix) || namespace.startsWith(prefix + "-")) {
@@ -140,7 +142,7 @@ final class Namespaces {
                 .toList();
     }
 
-    /** Every other node. */
+    /** Returns all other nodes. */
     List<Integer> others(int node) {
         return IntStream.range(0, nodes).filter(other -> other != node).boxed().toList();
     }

@@ -10,14 +10,14 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * A network for the nodes of one test, that can be cut. Each node gets a place in it, counted from 0. Where root allows,
- * a place is a network namespace of its own; else it is the loopback of this machine, nothing can be cut, and
- * {@link #describe()} says so. Closing it ends what still runs in it and leaves nothing behind.
+ * A network for the nodes of one test that can be partitioned. Nodes are numbered from 0. With root, each node gets its
+ * own network namespace. Otherwise all share the loopback interface, partitions are impossible, and {@link #describe()}
+ * says so. Closing the lab kills the processes still running in it and cleans up.
  *
  * <pre>{@code
  * try (var lab = NetworkLab.open(3)) {
  *     Prerequisites.require(lab.canCut(), lab.describe());
- *     NodeProcess.start(directory, "-id=node01 -leader " + lab.flags(0), lab.launch(0));
+ *     NodeProcess.start(directory, "-id=node01 -leader " + lab.flags(0), Launch.in(lab, 0));
  *     lab.isolate(0);
  *     lab.heal();
  * }
@@ -51,7 +51,7 @@ public final class NetworkLab implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(onExit);
     }
 
-    /** A network for so many nodes, in namespaces if that is possible here. */
+    /** Opens a network for this many nodes, in namespaces if possible. */
     public static NetworkLab open(int nodes) {
         try {
             return new NetworkLab(
@@ -63,17 +63,17 @@ public final class NetworkLab implements AutoCloseable {
         }
     }
 
-    /** The same on loopback. */
+    /** Opens a network on the loopback interface. */
     public static NetworkLab loopback(int nodes, String why) {
         return new NetworkLab(nodes, Optional.empty(), "network: loopback, NO partitions (" + why + ")");
     }
 
-    /** Whether nodes can be cut off from each other. */
+    /** Whether nodes can be partitioned from each other. */
     public boolean canCut() {
         return namespaces.isPresent();
     }
 
-    /** One line for a report: what this network is, and why it is no more. */
+    /** Returns a one-line description of this network, including why partitions are impossible if they are. */
     public String describe() {
         return description;
     }
@@ -86,29 +86,29 @@ public final class NetworkLab implements AutoCloseable {
         return raft.get(node);
     }
 
-    /** HTTP address of a node, as the other nodes and what runs in the hub reach it. */
+    /** Returns the HTTP address at which the other nodes and the hub reach a node. */
     public String httpAddress(int node) {
         return http.get(node);
     }
 
-    /** The addresses of a node as flags of the jar. */
+    /** Returns a node's addresses as flags for the jar. */
     public String flags(int node) {
         return "-raddr=" + raftAddress(node) + " -haddr=" + httpAddress(node) + (canCut() ? " -insecure" : "");
     }
 
-    /** What stands before the command line of a process that is to run in a node's place. */
+    /** Returns the prefix that runs a command in a node's namespace. */
     public List<String> prefix(int node) {
         return namespaces.map(n -> n.enter(node)).orElse(List.of());
     }
 
-    /** The same for a process that is to reach every node whatever is cut between them. */
+    /** Returns the prefix for a process that must reach every node during a partition. */
     public List<String> hubPrefix() {
         return namespaces.map(Namespaces::enterHub).orElse(List.of());
     }
 
     /**
-     * HTTP address of a node as this JVM reaches it, whatever is cut between the nodes. In namespaces it is a loopback
-     * port of this JVM, and a helper process inside takes over from there: good for tests, not for measuring rates.
+     * Returns the HTTP address at which this JVM reaches a node, even during a partition. With namespaces this is a
+     * loopback port forwarded by a helper process, which suits tests but not benchmarks.
      */
     public synchronized String door(int node) {
         if (namespaces.isEmpty()) {
@@ -124,18 +124,18 @@ public final class NetworkLab implements AutoCloseable {
         }
     }
 
-    /** What one node sends does not arrive at the other; the way back stays open. */
+    /** Drops packets from one node to the other; the reverse direction stays open. */
     public void cut(int from, int to) {
         apply(n -> n.cut(from, List.of(to)));
     }
 
-    /** Neither of the two hears the other. */
+    /** Drops packets between two nodes in both directions. */
     public void cutBoth(int one, int other) {
         cut(one, other);
         cut(other, one);
     }
 
-    /** Nothing goes in or out between this node and all others; clients in the hub still reach it. */
+    /** Partitions this node from all others. Clients in the hub still reach it. */
     public void isolate(int node) {
         apply(n -> {
             n.cut(node, n.others(node));
@@ -145,12 +145,12 @@ public final class NetworkLab implements AutoCloseable {
         });
     }
 
-    /** The others do not hear this node; it hears them. */
+    /** Drops this node's outgoing packets to the other nodes. */
     public void mute(int node) {
         apply(n -> n.cut(node, n.others(node)));
     }
 
-    /** This node does not hear the others; they hear it. */
+    /** Drops this node's incoming packets from the other nodes. */
     public void deafen(int node) {
         apply(n -> {
             for (int other : n.others(node)) {
@@ -159,7 +159,7 @@ public final class NetworkLab implements AutoCloseable {
         });
     }
 
-    /** Two sides that do not see each other, but for the nodes that are in neither: these see both. */
+    /** Partitions two groups from each other. Nodes in neither group reach both. */
     public void split(Set<Integer> one, Set<Integer> other) {
         apply(n -> {
             for (int node : one) {
@@ -171,7 +171,7 @@ public final class NetworkLab implements AutoCloseable {
         });
     }
 
-    /** This node sees all, the halves of the rest do not see each other. */
+    /** Partitions the other nodes into two halves, both of which reach this node. */
     public void bridge(int middle) {
         List<Integer> rest =
                 IntStream.range(0, nodes).filter(node -> node != middle).boxed().toList();
@@ -179,7 +179,7 @@ public final class NetworkLab implements AutoCloseable {
         split(Set.copyOf(rest.subList(0, half)), Set.copyOf(rest.subList(half, rest.size())));
     }
 
-    /** Everything arrives again. */
+    /** Removes all partitions. */
     public void heal() {
         apply(n -> {
             for (int node = 0; node < nodes; node++) {

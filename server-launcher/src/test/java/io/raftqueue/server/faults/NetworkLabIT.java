@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The lab itself: what is cut does not arrive, what is not cut does, and nothing stays behind. */
+/** Tests the lab itself: partitions drop exactly the intended packets, and nothing is left behind. */
 @Tag("machine")
 class NetworkLabIT {
     @TempDir
@@ -92,7 +92,7 @@ class NetworkLabIT {
 
             lab.cut(0, 1);
             assertThat(arrives(lab, 0, 1)).as("cut").isFalse();
-            assertThat(arrives(lab, 1, 0)).as("the way back").isTrue();
+            assertThat(arrives(lab, 1, 0)).as("the reverse direction").isTrue();
             assertThat(arrives(lab, 0, 2)).as("to the third").isTrue();
 
             lab.heal();
@@ -106,10 +106,12 @@ class NetworkLabIT {
         }
     }
 
-    /** A datagram goes through, in this one direction. */
+    /** Whether a datagram arrives in this direction. */
     private static boolean arrives(NetworkLab lab, int from, int to) throws IOException {
         Process receiver = Datagram.java(lab.prefix(to), "receive", "1000");
-        assertThat(receiver.getInputStream().read()).as("it listens").isGreaterThan(0);
+        assertThat(receiver.getInputStream().read())
+                .as("the receiver is listening")
+                .isGreaterThan(0);
         Process sender = Datagram.java(lab.prefix(from), "send", lab.raftAddress(to));
         boolean arrived = receiver.getInputStream().readAllBytes().length > 1;
         sender.destroyForcibly();
@@ -131,7 +133,7 @@ class NetworkLabIT {
         lab.close();
 
         assertThat(Command.run(List.of("ip", "netns"))).doesNotContain(name);
-        await("its processes end")
+        await("its processes exit")
                 .atMost(NodeProcess.SOON)
                 .until(() -> nodes.stream().noneMatch(NodeProcess::isAlive));
     }

@@ -13,12 +13,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a process asks its kernel to write, force, rename and remove, in order, seen by {@code strace}. */
+/** Uses {@code strace} to record a process's write, fsync, rename and unlink calls in order. */
 public final class SystemCalls implements Closeable {
     private static final String TRACED =
             "trace=write,writev,pwrite64,sendto,sendmsg,fsync,fdatasync,rename,renameat,renameat2,unlink,unlinkat";
 
-    /** Of each write so many bytes are seen. */
+    /** The number of bytes captured of each write. */
     private static final int SEEN_BYTES = 20_000;
 
     private static final Pattern WHOLE = Pattern.compile("(\\d+) +(\\w+)\\((.*)\\) += (-?\\d+).*");
@@ -28,10 +28,11 @@ public final class SystemCalls implements Closeable {
     private static final Pattern TEXT = Pattern.compile("\"([^\"]*)\"");
 
     /**
-     * One call. Began and ended count the lines of the trace: what ended before something else began was before it.
+     * One system call. Its start and end are line numbers in the trace, so a call that ended before another started
+     * happened before it.
      *
-     * @param file of its first argument, an open file or a socket; empty if it has none
-     * @param texts what was written, or names, one byte in each char
+     * @param file the file or socket of its first argument; empty if there is none
+     * @param texts the written data or path names, one byte per char
      */
     public record Call(String name, String file, List<String> texts, int began, int ended, long result) {
         public boolean isOn(String fileName) {
@@ -46,7 +47,7 @@ public final class SystemCalls implements Closeable {
             return name.equals("fsync") || name.equals("fdatasync");
         }
 
-        /** What was written to a socket or file. */
+        /** Returns the bytes written to a socket or file. */
         public byte[] bytes() {
             return String.join("", texts).getBytes(StandardCharsets.ISO_8859_1);
         }
@@ -70,7 +71,7 @@ public final class SystemCalls implements Closeable {
         this.trace = trace;
     }
 
-    /** Whether strace is here, and may watch a process that it did not start: tried with one that does nothing. */
+    /** Whether strace is installed and may attach to another process, tested on an idle one. */
     public static boolean isAvailable() {
         try {
             Process idle = new ProcessBuilder("sleep", "60").start();
@@ -93,7 +94,7 @@ public final class SystemCalls implements Closeable {
         }
     }
 
-    /** Watches from now on; returns when it does. */
+    /** Starts tracing the process and returns once strace has attached. */
     public static SystemCalls of(long pid, Path trace) throws IOException, InterruptedException {
         Process strace = new ProcessBuilder(
                         "strace",
@@ -119,11 +120,11 @@ public final class SystemCalls implements Closeable {
         return new SystemCalls(strace, trace);
     }
 
-    /** Ends the watch and tells what was seen. */
+    /** Stops tracing and returns the recorded calls. */
     public List<Call> stop() throws IOException, InterruptedException {
         strace.destroy();
         if (!strace.waitFor(30, TimeUnit.SECONDS)) {
-            throw new IOException("strace does not end");
+            throw new IOException("strace did not exit");
         }
         return parse(Files.readAllLines(trace, StandardCharsets.ISO_8859_1));
     }
@@ -162,7 +163,7 @@ public final class SystemCalls implements Closeable {
         return new Call(name, path, List.copyOf(texts), began, ended, Long.parseLong(result));
     }
 
-    /** Strings come as {@code \x61\x62}. */
+    /** Decodes a string that strace printed as {@code \x61\x62}. */
     private static String decode(String hex) {
         if (!hex.startsWith("\\x")) {
             return hex;

@@ -1,4 +1,4 @@
-/** Faults for real processes: networks that are cut, disks that are slow, clocks that jump. */
+/** Fault injection for real processes: network partitions, slow or failing disks, and clock jumps. */
 @NullMarked
 package io.raftqueue.server.faults;
 
