@@ -111,11 +111,18 @@ class NamesTest {
         for (List<String> row : Page.of("library/docs/design.md").tables("## Package map")) {
             packages.addAll(Page.code(row.get(0)));
         }
-        try (Stream<Path> folders = Files.list(Page.ROOT.resolve("library/src/main/java/io/raftqueue/internal"))) {
-            assertThat(packages)
-                    .containsAll(folders.map(folder -> "internal." + folder.getFileName())
-                            .toList());
+        List<String> actual = new ArrayList<>();
+        for (String module : List.of("library", "server-launcher")) {
+            Path root = Page.ROOT.resolve(module).resolve("src/main/java");
+            try (Stream<Path> files = Files.walk(root)) {
+                files.filter(file -> file.endsWith("package-info.java"))
+                        .map(file -> root.relativize(file.getParent()).toString())
+                        .map(folder -> folder.replaceAll("[/\\\\]", "."))
+                        .map(name -> name.replaceFirst("^io\\.raftqueue\\.(?=internal|server)", ""))
+                        .forEach(actual::add);
+            }
         }
+        assertThat(packages).containsExactlyInAnyOrderElementsOf(actual);
     }
 
     @Test
