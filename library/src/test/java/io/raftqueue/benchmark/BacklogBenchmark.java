@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a long backlog costs: two clusters of three nodes, each in a JVM of 512 MB of its own, one with an empty queue and
- * one with a long one, measured in turn. In each round both send, then both take; so the one takes what it has just sent
- * and the other what has waited longest.
+ * Measures the cost of a long backlog. Two three-node clusters, each in its own 512 MB JVM, are measured alternately:
+ * one with an empty queue and one with a backlog. In each round both send and then both take, so the first takes its
+ * newest messages and the second its oldest.
  *
  * <pre>mvn -pl library test -Dtest=BacklogBenchmark -Dgroups=benchmark -DexcludedGroups=none -Dbacklog.messages=10000000</pre>
  */
@@ -38,7 +38,7 @@ final class BacklogBenchmark {
             full.answer();
             String send = "send " + COUNT + " " + WINDOW + " " + BYTES;
             String take = "take " + COUNT + " " + WINDOW;
-            for (ClusterProcess each : List.of(empty, full)) { // the compiler's work is done before
+            for (ClusterProcess each : List.of(empty, full)) { // JIT warm-up
                 each.load(send);
                 each.load(take);
             }
@@ -72,8 +72,9 @@ final class BacklogBenchmark {
             }
             System.out.printf(
                     Locale.ROOT,
-                    "%,d waiting, %d in flight, %d bytes: sends %.2f x, takes %.2f x of an empty queue (medians of %d"
-                            + " rounds); longest gap between answers %.0f ms, with an empty queue %.0f ms%n",
+                    "%,d waiting, %d in flight, %d bytes: sends %.2f x, takes %.2f x of an empty queue "
+                            + "(medians of %d rounds); longest gap between responses %.0f ms, with an empty queue "
+                            + "%.0f ms%n",
                     BACKLOG,
                     WINDOW,
                     BYTES,

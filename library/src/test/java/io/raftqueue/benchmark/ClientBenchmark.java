@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A client beside a program on the leader: sends of 100 bytes with 1, 64 and 256 under way, and a worker with 64 handlers. All in one
- * JVM, in turns, so that a busy machine slows both.
+ * Compares a client with embedded use on the leader: 100-byte sends with 1, 64 and 256 in flight, and a worker with 64
+ * handlers. Both run alternately in one JVM, so that machine load affects them equally.
  */
 @Tag("benchmark")
 final class ClientBenchmark {
@@ -62,7 +62,7 @@ final class ClientBenchmark {
             for (Map.Entry<String, RaftQueue<byte[]>> way : ways.entrySet()) {
                 int count = window == 1 ? COUNT / 20 : COUNT;
                 note(
-                        "sends, " + window + " under way",
+                        "sends, " + window + " in flight",
                         way.getKey(),
                         Load.run(window, count, () -> way.getValue().sendAsync(new byte[100]))
                                 .perSecond());

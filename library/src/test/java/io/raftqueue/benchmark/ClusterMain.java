@@ -21,9 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 
 /**
- * Nodes of one cluster in this JVM, used through the public API. Started as {@code DIRECTORY id=host:port...}, all the
- * members run here; as {@code DIRECTORY join host:port}, this is one node that joins the cluster there. Reads commands
- * line by line and answers each by one line that begins with {@code "= "}.
+ * Runs cluster nodes in this JVM through the public API. With {@code DIRECTORY id=host:port...} it runs all members;
+ * with {@code DIRECTORY join host:port} it runs one node that joins that cluster. Reads one command per line and
+ * responds with a line that starts with {@code "= "}.
  */
 final class ClusterMain {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -100,7 +100,7 @@ final class ClusterMain {
         };
     }
 
-    /** The queue on the node that leads. */
+    /** Returns the queue on the leader. */
     private RaftQueue<byte[]> queue(String name) {
         return nodes.stream()
                 .filter(n -> n.id().equals(n.status().leaderId()))
@@ -109,7 +109,7 @@ final class ClusterMain {
                 .queue(name, PayloadCodec.bytes());
     }
 
-    /** Sends in batches, quickly. */
+    /** Fills the queue with batched sends. */
     private String fill(long count, int batch, int bytes) throws InterruptedException {
         RaftQueue<byte[]> queue = queue("default");
         List<byte[]> payloads = Collections.nCopies(batch, new byte[bytes]);
@@ -138,7 +138,7 @@ final class ClusterMain {
         return figures;
     }
 
-    /** Sends until the fourth member is a voter. Says how long that took, then the figures. */
+    /** Sends until the fourth member is a voter. Returns the elapsed seconds, followed by the stats. */
     private String whileJoining(int window, int bytes) throws InterruptedException {
         RaftQueue<byte[]> queue = queue("default");
         byte[] payload = new byte[bytes];
@@ -165,7 +165,7 @@ final class ClusterMain {
                 .count();
     }
 
-    /** A send, and a take of the oldest message; returns the length of that. */
+    /** Sends a message, takes the oldest one, and returns its length. */
     private String firstSendAndTake(int bytes) throws InterruptedException {
         RaftQueue<byte[]> queue = queue("default");
         queue.send(new byte[bytes]);

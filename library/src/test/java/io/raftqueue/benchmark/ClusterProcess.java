@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Nodes in a JVM of 512 MB of their own, told what to do by lines: {@link ClusterMain} is the other end. What they say
- * beside that is printed. {@code -Dbenchmark.jvm="..."} gives options to these JVMs, {@code %s} being the directory's name.
+ * Runs {@link ClusterMain} in a separate 512 MB JVM and sends it commands. Its other output is printed.
+ * {@code -Dbenchmark.jvm="..."} passes JVM options, with {@code %s} replaced by the directory name.
  */
 final class ClusterProcess implements AutoCloseable {
     private static final String OPTIONS = System.getProperty("benchmark.jvm", "");
@@ -21,7 +21,9 @@ final class ClusterProcess implements AutoCloseable {
     private final BufferedReader from;
     private final String name;
 
-    /** @param beginning what {@link ClusterMain} takes */
+    /**
+     * @param startupArgs the arguments for {@link ClusterMain}
+     */
     ClusterProcess(Path directory, String... beginning) throws IOException {
         name = directory.getFileName().toString();
         List<String> command = new ArrayList<>();
@@ -42,7 +44,7 @@ final class ClusterProcess implements AutoCloseable {
         from = process.inputReader();
     }
 
-    /** A cluster of so many nodes with a fixed membership. */
+    /** Starts a cluster with static membership and one node per port. */
     static ClusterProcess cluster(Path directory, List<Integer> ports) throws IOException {
         List<String> members = new ArrayList<>();
         for (int i = 0; i < ports.size(); i++) {
@@ -51,7 +53,7 @@ final class ClusterProcess implements AutoCloseable {
         return new ClusterProcess(directory, members.toArray(String[]::new));
     }
 
-    /** Waits for the answer to a command, or for {@code ready} when there was none. */
+    /** Waits for the response to the last command, or for {@code ready} after startup. */
     String answer() throws IOException {
         String line;
         while ((line = from.readLine()) != null) {
@@ -60,7 +62,7 @@ final class ClusterProcess implements AutoCloseable {
             }
             System.out.println(name + ": " + line);
         }
-        throw new IOException("the JVM of " + name + " has ended");
+        throw new IOException("the JVM of " + name + " has exited");
     }
 
     void tell(String command) {
@@ -76,13 +78,13 @@ final class ClusterProcess implements AutoCloseable {
         return Load.Figures.parse(ask(command));
     }
 
-    /** Ends it in good order. */
+    /** Stops the process gracefully. */
     void stop() throws IOException {
         ask("quit");
         close();
     }
 
-    /** Ends it as a crash does. */
+    /** Kills the process to simulate a crash. */
     void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }

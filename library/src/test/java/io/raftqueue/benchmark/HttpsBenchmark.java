@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends by 64 connections with HTTPS and with HTTP, to two clusters of three nodes in this JVM, in turn. */
+/** Compares sends over 64 HTTPS and HTTP connections, alternating between two three-node clusters in this JVM. */
 @Tag("benchmark")
 final class HttpsBenchmark {
     private static final byte[] PAYLOAD = "x".repeat(100).getBytes(StandardCharsets.US_ASCII);
@@ -37,7 +37,7 @@ final class HttpsBenchmark {
     @TempDir
     Path directory;
 
-    /** Sends for so long, and returns how many a second were answered. */
+    /** Sends for the given time and returns the responses per second. */
     private interface Load {
         double run(long nanos) throws Exception;
     }
@@ -76,7 +76,7 @@ final class HttpsBenchmark {
         assertThat(median).isPositive();
     }
 
-    /** Connections that each send one message after the other. */
+    /** Connections that each send sequentially. */
     private static final class HttpClients implements AutoCloseable {
         private static final byte[] REQUEST = ("POST /queues/default/messages HTTP/1.1\r\nHost: localhost\r\n"
                         + "Content-Type: text/plain\r\nContent-Length: " + PAYLOAD.length + "\r\n\r\n"
@@ -136,7 +136,7 @@ final class HttpsBenchmark {
             var head = new StringBuilder();
             while (!endsHead(head)) {
                 int b = in.read();
-                assertThat(b).as("the connection ends after: %s", head).isNotNegative();
+                assertThat(b).as("the connection closed after: %s", head).isNotNegative();
                 head.append((char) b);
             }
             String text = head.toString().toLowerCase(Locale.ROOT);

@@ -9,9 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A fourth node joins three that hold a backlog, by default a million messages of 1 KiB, while sends go on at full speed:
- * their rate before, until the newcomer is a voter, and after. A send that fails fails the run. The three are in one JVM
- * of 512 MB, the newcomer is in another.
+ * Measures the send rate before, while and after a fourth node joins a cluster with a backlog, by default a million 1
+ * KiB messages. Any failed send fails the run. The three members share a 512 MB JVM; the new node has its own.
  *
  * <pre>mvn -pl library test -Dtest=JoinBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
  */
@@ -43,7 +42,7 @@ final class JoinBenchmark {
                 Load.Figures after = cluster.load(send);
                 System.out.printf(
                         Locale.ROOT,
-                        "after:   %s%nwhile joining %.2f x of before; the newcomer's directory has %,d MB%n",
+                        "after:   %s%nwhile joining %.2f x of before; the new node's directory has %,d " + "MB%n",
                         after,
                         during.perSecond() / before.perSecond(),
                         SpaceBenchmark.sizeOf(directory.resolve("fourth")) / 1_000_000);

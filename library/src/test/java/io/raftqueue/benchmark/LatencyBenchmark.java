@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One send after the other on the leader of three nodes in this JVM, beside the least that it can take. */
+/** Compares the latency of sequential sends on the leader of three nodes in this JVM with its lower bound. */
 @Tag("benchmark")
 final class LatencyBenchmark {
     private static final byte[] PAYLOAD = new byte[100];

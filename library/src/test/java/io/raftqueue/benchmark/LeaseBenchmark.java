@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What takes and leases cost, each as a ratio to sends of the same round: messages of 100 bytes that are taken, or leased and
- * acknowledged, one by one with 64 under way, without groups and in 1,000 of them, by a worker, and in batches of 100. On the
- * leader of three nodes in this JVM, in many short rounds, so that a busy machine slows all of them. The processor time of
- * all three nodes is told beside it: others on the machine change it little.
+ * Measures takes and leases of 100-byte messages relative to sends in the same round. Messages are taken, or leased and
+ * acked: singly with 64 in flight, without groups and in 1,000 groups, by a worker, and in batches of 100. Runs on the
+ * leader of three nodes in this JVM, in many short rounds so that machine load affects all variants equally. Also
+ * reports the CPU time of the three nodes, which is less sensitive to load.
  *
  * <pre>mvn -pl library test -Dtest=LeaseBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
  */
@@ -42,14 +42,14 @@ final class LeaseBenchmark {
     private static final OperatingSystemMXBean PROCESS =
             (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
-    /** What one kind of call came to, round by round. */
+    /** The results of one variant across rounds. */
     private static final class Figures {
         final List<Double> perSecond = new ArrayList<>();
         long entries;
         long cpuNanos;
     }
 
-    /** Something that handles {@value #COUNT} messages. */
+    /** Processes {@value #COUNT} messages. */
     private interface Round {
         void run() throws Exception;
     }
@@ -86,7 +86,7 @@ final class LeaseBenchmark {
             fill(queue, alone);
             measure(leader, "by a worker of 64 handlers", () -> work(queue));
             fill(queue, alone);
-            measure(leader, "in batches of 100, 8 under way", () -> load(8, COUNT / 100, () -> leaseAndAckAll(queue)));
+            measure(leader, "in batches of 100, 8 in flight", () -> load(8, COUNT / 100, () -> leaseAndAckAll(queue)));
         }
     }
 
@@ -137,7 +137,7 @@ final class LeaseBenchmark {
             double messages = (double) COUNT * sends.size();
             System.out.printf(
                     Locale.ROOT,
-                    "%-31s %,8.0f/s, %.2f x sends (%.2f to %.2f), %5.1f us of processor time, %5.1f an entry%n",
+                    "%-31s %,8.0f/s, %.2f x sends (%.2f to %.2f), %5.1f us of CPU time, %5.1f per entry%n",
                     what,
                     part(figures.perSecond, 0.5),
                     part(ratios, 0.5),

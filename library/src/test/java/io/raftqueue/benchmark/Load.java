@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Keeps so many calls under way, and measures them. */
+/** A load generator that keeps a fixed number of calls in flight and measures them. */
 public final class Load {
     private static final int MOST_LATENCIES = 1 << 20;
 
@@ -31,12 +31,12 @@ public final class Load {
     }
 
     /**
-     * What was measured.
+     * The results of a run.
      *
-     * @param longestGapMs the longest time between two answers that followed each other
+     * @param longestGapMs the longest time between two consecutive responses
      */
     public record Figures(long calls, double perSecond, double p50Ms, double p99Ms, double longestGapMs) {
-        /** As one line, read by {@link #parse}. */
+        /** Formats the stats as one line for {@link #parse}. */
         String line() {
             return String.format(Locale.ROOT, "%d %.1f %.3f %.3f %.3f", calls, perSecond, p50Ms, p99Ms, longestGapMs);
         }
@@ -63,14 +63,14 @@ public final class Load {
         }
     }
 
-    /** Calls {@code count} times, with {@code window} calls under way. */
+    /** Makes {@code count} calls, with {@code window} in flight. */
     public static Figures run(int window, long count, Supplier<? extends CompletableFuture<?>> call)
             throws InterruptedException {
         long[] left = {count};
         return run(window, () -> left[0]-- > 0, call);
     }
 
-    /** Calls while {@code goOn} says so, with {@code window} calls under way. */
+    /** Makes calls while {@code keepRunning} is true, with {@code window} in flight. */
     public static Figures run(int window, BooleanSupplier goOn, Supplier<? extends CompletableFuture<?>> call)
             throws InterruptedException {
         return new Load(window).measure(goOn, call);
@@ -86,7 +86,7 @@ public final class Load {
             start((int) (calls++ % MOST_LATENCIES), call);
         }
         if (!free.tryAcquire(window, 60, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("calls are not answered");
+            throw new IllegalStateException("calls did not complete in time");
         }
         long nanos = System.nanoTime() - began;
         if (failure.get() != null) {
@@ -115,11 +115,11 @@ public final class Load {
         });
     }
 
-    /** A long one is told with its time, to be found in a flight recording. */
+    /** Records a gap, and prints long ones with a timestamp so that they can be found in a flight recording. */
     private void noteGap(long nanos) {
         longestGap.accumulate(nanos);
         if (nanos > TELL_NANOS) {
-            System.out.printf("no answer for %d ms until %s%n", nanos / 1_000_000, LocalTime.now());
+            System.out.printf("no response for %d ms until %s%n", nanos / 1_000_000, LocalTime.now());
         }
     }
 }

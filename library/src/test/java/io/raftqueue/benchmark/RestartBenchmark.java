@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A long backlog in a JVM of 512 MB, killed, and from the start of the next JVM to the first send answered and the oldest
- * message taken, the page cache dropped where this user may (root on Linux).
+ * Kills a 512 MB JVM that holds a long backlog, and measures the time from restart until the first send completes and
+ * the oldest message is taken. Drops the page cache first if permitted (root on Linux).
  *
  * <pre>mvn -pl library test -Dtest=RestartBenchmark -Dgroups=benchmark -DexcludedGroups=none \
  *     -Dbacklog.messages=10000000 -Dbacklog.bytes=1024 -Dbacklog.nodes=1</pre>

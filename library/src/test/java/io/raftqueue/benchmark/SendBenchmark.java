@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends of 100 bytes through the leader, each confirmed when a majority has it on disk, against the bare engine doing the
- * same with an empty state machine: three nodes each in this JVM, round by round in turn.
+ * Compares 100-byte sends through the leader, each durable on a majority, with plain jgroups-raft and an empty state
+ * machine. Both run as three nodes in this JVM, in alternating rounds.
  *
  * <pre>mvn -pl library test -Dtest=SendBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
  */

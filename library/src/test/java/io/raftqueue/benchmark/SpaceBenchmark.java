@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a node's directory takes, everything in it counted, default settings, three nodes: with a million messages of 100
- * bytes waiting, each sent by itself; once they are taken; and with one message of another queue left waiting while a
- * million others came and went.
+ * Measures the size of the data directories of three nodes with default settings: with a million individually sent
+ * 100-byte messages queued; after they are taken; and with one message left in another queue while a million more pass
+ * through.
  *
  * <pre>mvn -pl library test -Dtest=SpaceBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
  */
@@ -65,7 +65,7 @@ final class SpaceBenchmark {
 
     private static void say(String when, List<Long> bytes) {
         System.out.printf(
-                "%s: %s MB a node%n",
+                "%s: %s MB per node%n",
                 when, bytes.stream().map(b -> b / 1_000_000).toList());
     }
 
@@ -80,7 +80,7 @@ final class SpaceBenchmark {
                 .toList();
     }
 
-    /** Bytes of all files. */
+    /** Returns the total size of all files, in bytes. */
     static long sizeOf(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(Files::isRegularFile)

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * From the start of a JVM to the first message taken from a queue of one node, against a bare JGroups + RAFT node whose
- * first entry is committed, process by process in turn.
+ * Compares the time from JVM start to the first message taken on a single node with the time until a plain jgroups-raft
+ * node commits its first entry, in alternating processes.
  *
  * <pre>mvn -pl library test -Dtest=StartBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
  */
@@ -54,7 +54,7 @@ final class StartBenchmark {
         return values.stream().sorted().toList().get(values.size() / 2);
     }
 
-    /** Seconds until the process says "done". */
+    /** Returns the seconds until the process prints "done". */
     private static double run(Class<?> main, Path data) throws Exception {
         Files.createDirectories(data);
         long began = System.nanoTime();
@@ -75,7 +75,7 @@ final class StartBenchmark {
         }
     }
 
-    /** One node of ours: a send, a take. */
+    /** Starts a RaftQueue node, and sends and takes one message. */
     static final class OneQueue {
         public static void main(String[] args) throws InterruptedException {
             try (RaftQueue<String> queue = RaftQueue.builder(PayloadCodec.string())
@@ -90,7 +90,7 @@ final class StartBenchmark {
         }
     }
 
-    /** One node of the bare engine: one entry. */
+    /** Starts a jgroups-raft node and commits one entry. */
     static final class BareNode {
         public static void main(String[] args) throws Exception {
             try (StockEngine engine = new StockEngine(Path.of(args[0]), 1)) {

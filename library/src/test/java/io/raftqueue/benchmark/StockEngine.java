@@ -31,8 +31,8 @@ import org.jgroups.raft.StateMachine;
 import org.jgroups.stack.Protocol;
 
 /**
- * jgroups-raft as it comes, tuned as well as we know, its log forced to disk, with a state machine that does nothing: the
- * baseline that our whole queue is measured against. It is not safe: see jgroups-raft.md.
+ * The benchmark baseline: unmodified, tuned jgroups-raft with fsync enabled and a no-op state machine. It is not safe;
+ * see jgroups-raft.md.
  */
 final class StockEngine implements AutoCloseable {
     static {

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What it costs to take messages of 100 bytes that are there, on the leader of three nodes in this JVM, one after the other
- * and with many calls under way. To compare two states of the code, run both in turn.
+ * Measures takes of queued 100-byte messages on the leader of three nodes in this JVM, sequentially and with many calls
+ * in flight. To compare two revisions, run them alternately.
  *
  * <pre>mvn -pl library test -Dtest=TakeBenchmark -Dgroups=benchmark -DexcludedGroups=none</pre>
  */
@@ -34,8 +34,8 @@ final class TakeBenchmark {
                         queue.sendAll(Collections.nCopies(1_000, new byte[100]));
                     }
                     Load.Figures figures = Load.run(window, count, queue::pollAsync);
-                    if (round > 0) { // the first warms up
-                        System.out.println("takes, " + window + " under way: " + figures);
+                    if (round > 0) { // round 0 is the warm-up
+                        System.out.println("takes, " + window + " in flight: " + figures);
                     }
                 }
             }

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Three nodes in this JVM, which fsync, and are ready. */
+/** A ready cluster of three nodes in this JVM, with fsync enabled. */
 final class ThreeNodes implements AutoCloseable {
     private final List<RaftNode> nodes = new ArrayList<>();
 

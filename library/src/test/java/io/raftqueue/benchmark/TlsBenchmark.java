@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends through the leader with and without TLS between the members: three nodes each in this JVM, in turn. */
+/** Compares sends with and without TLS between members, alternating between two three-node clusters in this JVM. */
 @Tag("benchmark")
 final class TlsBenchmark {
     private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
@@ -37,7 +37,7 @@ final class TlsBenchmark {
                     Load.Figures without = Load.run(WINDOW, sizeAndCount[1], () -> plain.sendAsync(payload));
                     long between = cpuNanos();
                     Load.Figures with = Load.run(WINDOW, sizeAndCount[1], () -> secure.sendAsync(payload));
-                    if (round > 0) { // the first one warms up
+                    if (round > 0) { // round 0 is the warm-up
                         rates.add(with.perSecond() / without.perSecond());
                         costs.add((double) (cpuNanos() - between) / (between - began));
                         System.out.printf("%,6d bytes: without %s; with TLS %s%n", payload.length, without, with);
@@ -45,7 +45,7 @@ final class TlsBenchmark {
                 }
                 System.out.printf(
                         Locale.ROOT,
-                        "%,6d bytes: with TLS %.2f x the rate, for %.2f x the processor time%n",
+                        "%,6d bytes: with TLS %.2f x the rate, for %.2f x the CPU time%n",
                         payload.length,
                         median(rates),
                         median(costs));
@@ -57,7 +57,7 @@ final class TlsBenchmark {
         return of.stream().sorted().toList().get(of.size() / 2);
     }
 
-    /** Other work on the machine changes the rates, but hardly this. */
+    /** Returns the process CPU time, which is less sensitive to machine load than the rates. */
     private static long cpuNanos() {
         return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
     }

@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
-/** Figures that are measured in turns with those of something else, so that a busy machine slows both. */
+/** Measurements interleaved with those of a baseline, so that machine load affects both equally. */
 public final class Turns {
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.warm", 60));
     private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
 
-    /** Measures each figure once. */
+    /** Takes each measurement once. */
     public interface Round {
         void run(Turns turns) throws Exception;
     }
@@ -28,14 +28,14 @@ public final class Turns {
 
     private Turns() {}
 
-    /** Runs rounds that do not count. */
+    /** Runs warm-up rounds and discards their results. */
     public static void warmUp(Round round) throws Exception {
         for (long began = System.nanoTime(); System.nanoTime() - began < WARM_UP_NANOS; ) {
             round.run(new Turns());
         }
     }
 
-    /** Runs one round that does not count, then those that do, and prints their medians. */
+    /** Runs one warm-up round, then the measured rounds, and prints the medians. */
     public static void beside(String other, Round round) throws Exception {
         round.run(new Turns());
         var turns = new Turns();

@@ -1,5 +1,5 @@
 /**
- * Measurements, tagged {@code benchmark} and left out of every ordinary run. Figures are ratios against a baseline in the
- * same run, for machines differ and are noisy.
+ * Benchmarks, tagged {@code benchmark} and excluded from normal runs. Results are ratios to a baseline from the same
+ * run, because machines differ and are noisy.
  */
 package io.raftqueue.benchmark;

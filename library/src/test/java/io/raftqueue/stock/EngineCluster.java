@@ -2,48 +2,51 @@ package io.raftqueue.stock;
 
 import java.util.List;
 
-/** Servers of one engine, all in one thread, as a {@link FaultSchedule} moves them. Nothing happens but by its methods. */
+/**
+ * A single-threaded cluster of one Raft implementation, driven by a {@link FaultSchedule}. It changes only through
+ * these methods.
+ */
 public interface EngineCluster {
     int size();
 
-    /** The oldest message from one server to another arrives; false if there is none. */
+    /** Delivers the oldest message on a link. Returns false if there is none. */
     boolean deliver(int from, int to);
 
-    /** The server handles what has arrived; false if nothing had. */
+    /** Lets the server process its inbox. Returns false if it was empty. */
     boolean work(int server);
 
-    /** Time passes for that server: it sends again, misses somebody, campaigns. */
+    /** Advances the server's time, which may trigger retransmission, failure detection or an election. */
     void tick(int server);
 
-    /** The server is told who is there, as far as its engine is told such things; false if there is nothing new. */
+    /** Delivers the next membership view, if the implementation uses views. Returns false if there is none. */
     boolean notice(int server);
 
-    /** An operator asks for an election there, by what the engine has for it. */
+    /** Triggers an election on the server, as an operator would. */
     void provokeElection(int server);
 
     boolean up(int server);
 
     boolean leads(int server);
 
-    /** A client's write there. Its answer goes to the {@link Promises}. */
+    /** Submits a client write. The result is reported to the {@link Promises}. */
     void write(int server, long value);
 
-    /** A client's read there of how many writes there are. Its answer goes to the {@link Promises}. */
+    /** Submits a client read of the number of writes. The result is reported to the {@link Promises}. */
     void read(int server);
 
-    /** From now on only servers of the same side reach each other; what was under way between the sides is lost. */
+    /** Partitions the network into two sides and drops the messages in flight between them. */
     void partition(boolean[] side);
 
-    /** The server ends, and loses nothing that it wrote to disk. */
+    /** Crashes the server without losing anything that it wrote to disk. */
     void crash(int server);
 
     void start(int server);
 
-    /** What that server has applied. */
+    /** Returns the values that the server has applied. */
     List<Long> values(int server);
 
     Promises promises();
 
-    /** What goes on while a server waits within one of these calls. */
+    /** Sets the steps to run while a server blocks inside one of these calls. */
     default void meanwhile(Runnable steps) {}
 }

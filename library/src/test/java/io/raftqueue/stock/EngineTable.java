@@ -6,15 +6,18 @@ import io.raftqueue.internal.replica.ReplicaProofs;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The table: each way in which jgroups-raft 1.1.4 is found to fail, shown on it, and shown not to be a way of ours. */
+/**
+ * The known defects of jgroups-raft 1.1.4, each with a reproduction and with tests showing that RaftQueue does not have
+ * it.
+ */
 final class EngineTable {
     /**
-     * One row.
+     * One defect.
      *
-     * @param id its name in jgroups-raft.md and in comments
-     * @param what goes wrong
-     * @param stock plays it on the engine, and fails if nothing goes wrong
-     * @param here play it on ours, and fail if anything goes wrong
+     * @param id the identifier used in jgroups-raft.md and in comments
+     * @param defect a short description
+     * @param stock reproduces the defect on jgroups-raft, and fails if it does not occur
+     * @param raftQueue the scenarios for RaftQueue, which fail if the defect occurs
      */
     record Row(String id, String what, Proof.Schedule stock, List<Proof> here) {}
 
@@ -22,55 +25,67 @@ final class EngineTable {
 
     static List<Row> rows() {
         List<Row> rows = new ArrayList<>();
-        row(rows, "C1", "a read commits what no majority has", StockReplication::aReadCommitsWhatNoMajorityHas);
+        row(rows, "C1", "a read commits an entry without a majority", StockReplication::aReadCommitsWhatNoMajorityHas);
         row(rows, "C2", "a deposed leader applies its own tail", StockReplication::aDeposedLeaderAppliesItsOwnTail);
         row(
                 rows,
                 "C3",
-                "an overlapping batch is acked, not taken",
+                "an overlapping batch is acked but not stored",
                 StockReplication::anOverlappingBatchIsAckedNotTaken);
         row(
                 rows,
                 "C4",
-                "old terms' entries committed by counting",
+                "old-term entries are committed by counting replicas",
                 StockReplication::oldTermsEntriesCommittedByCounting);
         row(rows, "C5", "a deposed leader appends and sends", StockReplication::aDeposedLeaderAppendsAndSends);
-        row(rows, "C6", "sent before it is appended", StockReplication::sentBeforeItIsAppended);
-        row(rows, "C7", "never catches up under load", StockReplication::neverCatchesUpUnderLoad);
-        row(rows, "C8", "acked by all, not committed", StockReplication::ackedByAllNotCommitted);
-        row(rows, "C9", "one frozen follower stops everybody", StockReplication::oneFrozenFollowerStopsEverybody);
-        row(rows, "E1", "vote and ack at the same time", StockElections::voteAndAckAtTheSameTime);
+        row(rows, "C6", "entries are sent before they are appended", StockReplication::sentBeforeItIsAppended);
+        row(rows, "C7", "a follower never catches up under load", StockReplication::neverCatchesUpUnderLoad);
+        row(rows, "C8", "an entry acked by all is not committed", StockReplication::ackedByAllNotCommitted);
+        row(rows, "C9", "one frozen follower blocks the cluster", StockReplication::oneFrozenFollowerStopsEverybody);
+        row(rows, "E1", "a vote races with an ack", StockElections::voteAndAckAtTheSameTime);
         row(rows, "E2", "an old leader installed in a new term", StockElections::anOldLeaderInstalledInANewTerm);
         row(rows, "E3", "votes of other terms count", StockElections::votesOfOtherTermsCount);
-        row(rows, "E4", "the term goes back, votes are forgotten", StockElections::theTermGoesBackVotesAreForgotten);
-        row(rows, "E5", "elected by an old membership", StockElections::electedByAnOldMembership);
-        row(rows, "E6", "the pre-vote waits for all, for ever", StockElections::thePreVoteWaitsForAllForEver);
-        row(rows, "E7", "who has a higher term is left behind", StockElections::whoHasAHigherTermIsLeftBehind);
-        row(rows, "E8", "learners and strangers are a majority", StockElections::learnersAndStrangersAreAMajority);
+        row(rows, "E4", "the term decreases and votes are forgotten", StockElections::theTermGoesBackVotesAreForgotten);
+        row(rows, "E5", "a leader is elected by an old membership", StockElections::electedByAnOldMembership);
+        row(rows, "E6", "pre-vote waits forever for all members", StockElections::thePreVoteWaitsForAllForEver);
+        row(rows, "E7", "a member with a higher term is left behind", StockElections::whoHasAHigherTermIsLeftBehind);
+        row(
+                rows,
+                "E8",
+                "learners and non-members count toward a majority",
+                StockElections::learnersAndStrangersAreAMajority);
         row(rows, "E9", "an isolated leader leads for 40 s", StockElections::anIsolatedLeaderLeadsFor40S);
-        row(rows, "E10", "the majority of before the snapshot", StockElections::theMajorityOfBeforeTheSnapshot);
-        row(rows, "E11", "a learner raises the term for ever", StockElections::aLearnerRaisesTheTermForEver);
-        row(rows, "E12", "two clusters merge, two leaders", StockElections::twoClustersMergeTwoLeaders);
-        row(rows, "E13", "an empty disk votes by its old name", StockElections::anEmptyDiskVotesByItsOldName);
+        row(rows, "E10", "the majority size is stale after a snapshot", StockElections::theMajorityOfBeforeTheSnapshot);
+        row(rows, "E11", "a learner raises the term without bound", StockElections::aLearnerRaisesTheTermForEver);
+        row(rows, "E12", "two clusters merge and keep two leaders", StockElections::twoClustersMergeTwoLeaders);
+        row(
+                rows,
+                "E13",
+                "a node with an empty disk votes under its old id",
+                StockElections::anEmptyDiskVotesByItsOldName);
         row(rows, "D1", "fsync is off", StockDisk::fsyncIsOff);
-        row(rows, "D2", "I/O errors are printed", StockDisk::ioErrorsArePrinted);
-        row(rows, "D3", "snapshots and votes are not forced", StockDisk::snapshotsAndVotesAreNotForced);
-        row(rows, "D4", "a snapshot without its index", StockDisk::aSnapshotWithoutItsIndex);
+        row(rows, "D2", "I/O errors are only printed", StockDisk::ioErrorsArePrinted);
+        row(rows, "D3", "snapshots and votes are not fsynced", StockDisk::snapshotsAndVotesAreNotForced);
+        row(rows, "D4", "a snapshot does not record its index", StockDisk::aSnapshotWithoutItsIndex);
         row(rows, "D5", "no checksums", StockDisk::noChecksums);
         row(rows, "D6", "dropping a prefix copies the rest", StockDisk::droppingAPrefixCopiesTheRest);
-        row(rows, "D7", "two open one directory", StockDisk::twoOpenOneDirectory);
-        row(rows, "D8", "a cache beside the log", StockDisk::aCacheBesideTheLog);
+        row(rows, "D7", "two nodes can open one directory", StockDisk::twoOpenOneDirectory);
+        row(rows, "D8", "the log cache diverges from the log", StockDisk::aCacheBesideTheLog);
         row(rows, "D9", "an installed snapshot loses the log", StockDisk::anInstalledSnapshotLosesTheLog);
-        row(rows, "D10", "left-over and partial files", StockDisk::leftOverAndPartialFiles);
+        row(rows, "D10", "leftover and partial files", StockDisk::leftOverAndPartialFiles);
         row(rows, "D11", "a commit index ahead of the log", StockDisk::aCommitIndexAheadOfTheLog);
-        row(rows, "S1", "told it failed, yet it was committed", StockClients::toldItFailedYetItWasCommitted);
-        row(rows, "S2", "a forwarded call never ends", StockClients::aForwardedCallNeverEnds);
-        row(rows, "S3", "one failure, three forms", StockClients::oneFailureThreeForms);
-        row(rows, "S4", "Throwables travel Java-serialized", StockClients::throwablesTravelJavaSerialized);
-        row(rows, "S5", "snapshots cost what the backlog weighs", StockClients::snapshotsCostWhatTheBacklogWeighs);
-        row(rows, "S6", "a newcomer knows only itself", StockClients::aNewcomerKnowsOnlyItself);
-        row(rows, "S9", "any class is deserialized for anybody", StockClients::anyClassIsDeserializedForAnybody);
-        row(rows, "S11", "a second start applies again", StockClients::aSecondStartAppliesAgain);
+        row(rows, "S1", "a write reported as failed is committed", StockClients::toldItFailedYetItWasCommitted);
+        row(rows, "S2", "a forwarded call never completes", StockClients::aForwardedCallNeverEnds);
+        row(rows, "S3", "failures are reported in three ways", StockClients::oneFailureThreeForms);
+        row(rows, "S4", "Throwables are sent with Java serialization", StockClients::throwablesTravelJavaSerialized);
+        row(rows, "S5", "snapshot cost grows with the backlog", StockClients::snapshotsCostWhatTheBacklogWeighs);
+        row(rows, "S6", "a new member knows only itself", StockClients::aNewcomerKnowsOnlyItself);
+        row(
+                rows,
+                "S9",
+                "any peer can trigger deserialization of any class",
+                StockClients::anyClassIsDeserializedForAnybody);
+        row(rows, "S11", "a restart applies entries again", StockClients::aSecondStartAppliesAgain);
         return rows;
     }
 

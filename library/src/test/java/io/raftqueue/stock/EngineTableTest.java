@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Plays each row of the table on the engine and on ours, and prints it. Red where the engine does what it must not, as it
- * is expected to; if it does not, the engine was mended and the row can go.
+ * Runs each known defect against jgroups-raft and RaftQueue, and prints the table. jgroups-raft is expected to be red;
+ * if it is not, the defect has been fixed and the row can be removed.
  */
 @Tag("stock")
 class EngineTableTest {
@@ -22,7 +22,7 @@ class EngineTableTest {
     @Test
     void theEngineFailsInEachRowAndOursInNone(@TempDir Path directory) throws Exception {
         StringBuilder table =
-                new StringBuilder("\n| row | what goes wrong | jgroups-raft 1.1.4 | here |\n|---|---|---|---|\n");
+                new StringBuilder("\n| row | defect | jgroups-raft 1.1.4 | RaftQueue |\n|---|---|---|---|\n");
         for (EngineTable.Row row : EngineTable.rows()) {
             table.append("| ").append(row.id()).append(" | ").append(row.what());
             table.append(" | ").append(stock(row, directory.resolve(row.id())));
@@ -41,14 +41,14 @@ class EngineTableTest {
             Quiet.run(() -> seen[0] = row.stock().play(directory));
             return "red: " + seen[0];
         } catch (Exception | AssertionError e) {
-            surprises.add(row.id() + " on the engine did not go wrong: " + e);
+            surprises.add(row.id() + " was not reproduced on jgroups-raft: " + e);
             return "GREEN: " + brief(e);
         }
     }
 
     private String here(EngineTable.Row row, Path directory) throws Exception {
         if (row.here().isEmpty()) {
-            surprises.add(row.id() + " is shown by no test of ours");
+            surprises.add(row.id() + " has no RaftQueue test");
         }
         int n = 0;
         List<String> shown = new ArrayList<>();
@@ -58,7 +58,7 @@ class EngineTableTest {
                 proof.schedule().play(Files.createDirectory(own));
                 shown.add(proof.where());
             } catch (Exception | AssertionError e) {
-                surprises.add(row.id() + " goes wrong here: " + proof.where() + ": " + e);
+                surprises.add(row.id() + " fails on RaftQueue: " + proof.where() + ": " + e);
                 shown.add("RED: " + proof.where() + ": " + brief(e));
             }
         }

@@ -11,8 +11,8 @@ import org.jgroups.protocols.raft.LogEntries;
 import org.jgroups.protocols.raft.LogEntry;
 
 /**
- * A log for the engine that has none of the faults of the engine's own: everything is on disk at once, the term never
- * goes back. So what goes wrong on it is not the log's fault. It keeps everything: snapshots drop nothing.
+ * A fault-free log for jgroups-raft: writes are immediately durable and the term never decreases, so failures cannot be
+ * blamed on the log. Snapshots do not truncate it.
  */
 class FairLog implements Log {
     private final List<LogEntry> entries = new ArrayList<>();

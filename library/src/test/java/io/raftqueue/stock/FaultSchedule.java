@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * One random life of a cluster, given by its seed, whatever the engine: messages late, servers slow, partitions,
- * crashes, provoked elections, writes and, if wished, reads. The disks and the links are faultless: nothing written is forgotten, and a
- * message is lost only where a partition or a crash loses it. In the end all heals.
+ * A seeded random schedule for either implementation: delayed messages, slow servers, partitions, crashes, forced
+ * elections, writes and optionally reads. Disks and links are reliable: messages are lost only to a partition or a
+ * crash. All faults are healed at the end.
  */
 public final class FaultSchedule {
     /**
-     * What came of it.
+     * The result of a schedule.
      *
-     * @param stuck nothing was wrong, but in the end nobody led or members did not come together
+     * @param stuck whether safety held, but the cluster ended without a leader or did not converge
      */
     public record Outcome(
             long seed, List<String> verdicts, boolean stuck, int acked, int answeredReads, int leaderChanges) {
@@ -139,7 +139,7 @@ public final class FaultSchedule {
         }
     }
 
-    /** All is delivered and handled, and time passes, so many rounds. */
+    /** Delivers and processes all messages and advances time, for the given number of rounds. */
     private void settle(int rounds) {
         for (int round = 0; round < rounds; round++) {
             settleOnce();
@@ -165,7 +165,7 @@ public final class FaultSchedule {
         }
     }
 
-    /** Faults end; writes go on until all have applied the same, the last one among it. */
+    /** Heals all faults, then writes until all servers have applied the same values, including new ones. */
     private boolean recovers() {
         cluster.meanwhile(this::deliverAll);
         cluster.partition(new boolean[cluster.size()]);

@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jgroups.raft.StateMachine;
 
-/** A state machine of the engine: the numbers that were written, in their order. A read is told how many there are. */
+/** A jgroups-raft state machine that stores the written numbers in order. A read returns their count. */
 final class Numbers implements StateMachine {
     static final long READ = -1;
 
-    /** Told each number that is applied, and its place from 1 on. */
+    /** Notified of each applied number and its 1-based position. */
     interface Listener {
         void applied(int place, long value);
     }

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What Raft promises, whatever the engine; what is broken becomes a verdict. */
+/** Checks Raft's safety properties for either implementation and records violations. */
 public final class Promises {
     private final List<Long> agreed = new ArrayList<>();
     private final Map<Long, String> leaders = new HashMap<>();
@@ -53,7 +53,7 @@ public final class Promises {
         ackedPlaces = Math.max(ackedPlaces, place);
     }
 
-    /** What a read that is called now must see. */
+    /** Returns the number of writes that a read started now must see. */
     public long readCalled() {
         return ackedPlaces;
     }
@@ -65,7 +65,7 @@ public final class Promises {
         }
     }
 
-    /** Nothing acked is lost. */
+    /** No acked write is lost. */
     public void atTheEnd(List<Long> values) {
         for (long value : acked) {
             if (!values.contains(value)) {

@@ -3,25 +3,25 @@ package io.raftqueue.stock;
 import java.nio.file.Path;
 
 /**
- * One side of a row of the table: a directed schedule that throws when it does not come out.
+ * A deterministic scenario for a row of the defect table. It throws if the outcome is not the expected one.
  *
- * @param where it stands, for the reader
- * @param schedule is played on an empty directory
+ * @param where the location of the scenario, for the printed table
+ * @param schedule the scenario, which runs in an empty directory
  */
 public record Proof(String where, Schedule schedule) {
-    /** Says in a few words what was seen. */
+    /** A scenario that returns a short description of what it observed. */
     @FunctionalInterface
     public interface Schedule {
         String play(Path directory) throws Exception;
     }
 
-    /** A schedule that has nothing to say but that it came out. */
+    /** A scenario without a description. */
     @FunctionalInterface
     public interface Check {
         void play() throws Exception;
     }
 
-    /** As {@link Check}, with a directory. */
+    /** Like {@link Check}, but with a directory. */
     @FunctionalInterface
     public interface DirectoryCheck {
         void play(Path directory) throws Exception;

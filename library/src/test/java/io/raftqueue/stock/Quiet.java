@@ -7,9 +7,9 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.LoggerFactory;
 
-/** Catches what the engine prints instead of failing. */
+/** Captures the errors that jgroups-raft prints instead of throwing. */
 final class Quiet {
-    /** What is done meanwhile. */
+    /** The code to run while output is captured. */
     @FunctionalInterface
     interface Work {
         void run() throws Exception;
@@ -21,7 +21,7 @@ final class Quiet {
         return (Logger) LoggerFactory.getLogger(name);
     }
 
-    /** What was printed to the standard error meanwhile. */
+    /** Runs the work and returns what it printed to standard error. */
     static String run(Work work) throws Exception {
         Logger[] loggers = {logger("org.jgroups"), logger("io.raftqueue.stock"), logger("com.tngtech")};
         for (Logger logger : loggers) {
@@ -35,7 +35,7 @@ final class Quiet {
         } finally {
             System.setErr(before);
             for (Logger logger : loggers) {
-                logger.setLevel(null); // as its parent's
+                logger.setLevel(null); // inherits the parent's level
             }
         }
         return printed.toString(StandardCharsets.UTF_8);

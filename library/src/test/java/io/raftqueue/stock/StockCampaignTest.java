@@ -11,16 +11,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * One campaign of random schedules, on the engine and on ours. {@code -Dstock.schedules=10000} runs a longer one,
- * {@code -Dsimulation.seed=} begins it elsewhere: with writes alone the engine fails in about one of a thousand, so a
- * short campaign begins near one of those.
+ * Runs the same random schedules on jgroups-raft and RaftQueue. {@code -Dstock.schedules=10000} runs more, and
+ * {@code -Dsimulation.seed=} sets the first seed. With writes only, jgroups-raft fails about one schedule in a
+ * thousand, so the default seed is close to a failing one.
  */
 @Tag("stock")
 class StockCampaignTest {
     private static final int SCHEDULES = Integer.getInteger("stock.schedules", 300);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 501);
 
-    /** What came of many schedules. */
+    /** The aggregate results of many schedules. */
     private static final class Campaign {
         int broken;
         int stuck;

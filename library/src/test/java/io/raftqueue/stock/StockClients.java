@@ -21,7 +21,7 @@ import org.jgroups.protocols.raft.RaftLeaderException;
 import org.jgroups.stack.Protocol;
 import org.jgroups.util.Util;
 
-/** Rows S1 to S11 on the engine: what its callers and its operators meet. */
+/** Reproduces rows S1 to S11 on jgroups-raft: defects visible to callers and operators. */
 final class StockClients {
     private static final String[] MEMBERS = {"a", "b", "c"};
     private static final Address A = StockServer.address("a");
@@ -30,7 +30,7 @@ final class StockClients {
 
     private StockClients() {}
 
-    /** The engine's own REDIRECT above such a server, what it sends is kept. */
+    /** The REDIRECT protocol on top of a test server. Records the messages that it sends. */
     private static final class Redirect extends REDIRECT {
         final List<Message> sent = new ArrayList<>();
 
@@ -76,7 +76,7 @@ final class StockClients {
 
         assertThatThrownBy(write::join).hasMessageContaining("I'm not the leader");
         assertThat(b.state.values).contains(7L);
-        return "the caller was told \"I'm not the leader\"; his write was committed all the same";
+        return "the call failed with \"I'm not the leader\", but its write was committed";
     }
 
     static String aForwardedCallNeverEnds(Path directory) throws Exception {
@@ -94,7 +94,8 @@ final class StockClients {
         assertThat(redirect.sent).hasSize(1);
         assertThat(write).isNotDone();
         assertThat(redirect.open()).isEqualTo(1);
-        return "the leader died with a forwarded write, another leads: the caller waits for ever, the request stays";
+        return "the leader died with a forwarded write; after failover the caller waits forever and the request "
+                + "leaks";
     }
 
     static String oneFailureThreeForms(Path directory) throws Exception {
@@ -126,13 +127,13 @@ final class StockClients {
         assertThat(a.commitIndex()).isEqualTo(1);
         byte[] answer = redirect.sent.get(0).getArray();
         assertThat(Util.byteArrayToHexString(answer)).contains("ACED0005");
-        return "apply threw: the entry is committed all the same, and the Throwable went out Java-serialized";
+        return "apply threw: the entry is still committed, and the Throwable was sent with Java serialization";
     }
 
     static String snapshotsCostWhatTheBacklogWeighs(Path directory) throws Exception {
         assertThat(new RAFT().maxLogSize()).isEqualTo(1_000_000);
         StockServer a = new StockServer("a", "a").leads(1);
-        a.maxLogSize(800); // the default, 1,250 times smaller: so are the writes
+        a.maxLogSize(800); // the default and the writes are scaled down 1,250 times
         for (int i = 1; i <= 4000; i++) {
             a.write(i);
             a.pump();
@@ -152,7 +153,7 @@ final class StockClients {
         assertThat(added).isCompleted();
         assertThat(a.members()).hasSize(4);
 
-        StockServer d = new StockServer("d"); // the newcomer gets the whole log
+        StockServer d = new StockServer("d"); // the new member receives the whole log
         a.sees(View.create(A, 1, A, B, C, d.getAddress()));
         a.commitTable().get(d.getAddress()).nextIndex(1);
         a.idle();
@@ -161,7 +162,7 @@ final class StockClients {
 
         assertThat(d.members()).containsExactly("d");
         assertThat(d.majority()).isEqualTo(1);
-        return "the newcomer holds the whole log and is the only member it knows of: its majority is 1";
+        return "the new member has the whole log but knows only itself: its majority is 1";
     }
 
     static String anyClassIsDeserializedForAnybody(Path directory) throws Exception {
@@ -176,10 +177,10 @@ final class StockClients {
                 new BytesMessage(B, bytes).setSrc(StockServer.address("stranger")), REDIRECT.RequestType.RSP, 1, true);
 
         assertThat(Planted.read).isTrue();
-        return "an answer from a stranger made it run readObject of a class that he chose";
+        return "a response from a non-member made it run readObject of a class chosen by the sender";
     }
 
-    /** Any class with a readObject. */
+    /** Stands for any class with a readObject method. */
     private static final class Planted implements Serializable {
         private static final long serialVersionUID = 1;
         private static boolean read;
@@ -200,11 +201,11 @@ final class StockClients {
         a.acknowledged(B, 3);
         assertThat(a.state.values).hasSize(3);
         a.stop();
-        a.log().commitIndex(1); // a commit index need not be durable; the state machine lives on
+        a.log().commitIndex(1); // the commit index need not be durable; the state machine is kept
         a.start();
         a.append(B, 2, 3, 1, 3);
 
         assertThat(a.state.values).containsExactly(1L, 2L, 3L, 2L, 3L);
-        return "started again after stop() it took its commit index from the log, and applied 2 of 3 entries again";
+        return "restarted after stop(), it took its commit index from the log and applied 2 of 3 entries again";
     }
 }

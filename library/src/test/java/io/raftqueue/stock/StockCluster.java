@@ -10,9 +10,8 @@ import org.jgroups.Message;
 import org.jgroups.View;
 
 /**
- * The engine, for {@link FaultSchedule}: its own RAFT and its own ELECTION2, on logs without fault. Under them is what
- * JGroups promises: each link keeps its order, out-of-band messages may overtake the others, and views tell who is
- * there, each server at its own time.
+ * Runs jgroups-raft's RAFT and ELECTION2 on fault-free logs for {@link FaultSchedule}. The network provides JGroups'
+ * guarantees: links are FIFO, out-of-band messages may overtake others, and each server installs views at its own pace.
  */
 final class StockCluster implements EngineCluster {
     private static final String[] NAMES = {"a", "b", "c", "d", "e"};
@@ -95,7 +94,7 @@ final class StockCluster implements EngineCluster {
         return servers[from] != null && servers[to] != null && side[from] == side[to];
     }
 
-    /** Who can reach each other gets a view of each other: the longest there first. It is installed by {@link #notice}. */
+    /** Queues a new view for each side of the partition, oldest member first. {@link #notice} installs it. */
     private void viewsChange() {
         for (boolean which : new boolean[] {false, true}) {
             List<Address> there = new ArrayList<>();
@@ -134,7 +133,7 @@ final class StockCluster implements EngineCluster {
         return true;
     }
 
-    /** What it has to say goes onto the links: to its view, or to one. */
+    /** Moves the server's outgoing messages onto the links, to its whole view or to one destination. */
     private void send(int from) {
         StockServer sender = servers[from];
         List<Message> messages = List.copyOf(sender.sent);
@@ -173,7 +172,7 @@ final class StockCluster implements EngineCluster {
             try {
                 servers[to].receive(message);
             } catch (RuntimeException e) {
-                return true; // as in a transport: it is logged
+                return true; // a real transport would only log it
             }
             send(to);
         }
@@ -209,7 +208,7 @@ final class StockCluster implements EngineCluster {
     @Override
     public void provokeElection(int i) {
         if (servers[i] != null && seen[i] != null) {
-            servers[i].election.runVotingThread(); // its managed operation; it works on the coordinator only
+            servers[i].election.runVotingThread(); // a JMX operation that works only on the coordinator
         }
     }
 
@@ -259,7 +258,7 @@ final class StockCluster implements EngineCluster {
     @Override
     public void crash(int i) {
         if (servers[i] == null || votes[i]) {
-            return; // a server that is in the middle of a call ends after it
+            return; // a server cannot crash in the middle of a call
         }
         servers[i] = null;
         seen[i] = null;

@@ -25,7 +25,9 @@ import org.jgroups.raft.filelog.LogEntryStorage;
 import org.jgroups.raft.filelog.MetadataStorage;
 import org.jgroups.raft.util.LogCache;
 
-/** Rows D1 to D11 on the engine's FileBasedLog. Each passes when the engine does what it must not, and says what. */
+/**
+ * Reproduces rows D1 to D11 on jgroups-raft's FileBasedLog. Each method passes if the defect occurs, and describes it.
+ */
 final class StockDisk {
     private static final int HEADER = 26;
 
@@ -63,7 +65,7 @@ final class StockDisk {
 
     private static boolean calls(Class<?> owner, String method, String called) {
         JavaClass c = ArchConfiguration.withThreadLocalScope(configuration -> {
-            configuration.setResolveMissingDependenciesFromClassPath(false); // only this one class is looked at
+            configuration.setResolveMissingDependenciesFromClassPath(false); // imports only this class
             return new ClassFileImporter()
                     .importUrl(owner.getResource(owner.getSimpleName() + ".class"))
                     .get(owner);
@@ -82,7 +84,7 @@ final class StockDisk {
 
         assertThat(log.useFsync()).isFalse();
         log.close();
-        return "the log's own default is to force; after RAFT.start() it no longer does";
+        return "the log defaults to fsync, but RAFT.start() turns it off";
     }
 
     static String ioErrorsArePrinted(Path directory) throws Exception {
@@ -93,12 +95,12 @@ final class StockDisk {
         assertThat(printed).contains("java.io.IOException");
         assertThat(log.lastAppended()).isZero();
         log.close();
-        return "an append to a full disk returned as if nothing was wrong; the IOException was printed";
+        return "an append to a full disk returned normally; the IOException was only printed";
     }
 
     static String snapshotsAndVotesAreNotForced(Path directory) throws Exception {
         assertThat(calls(LogEntryStorage.class, "appendWithoutOverwriteCheck", "flush"))
-                .as("the search finds the one flush there is")
+                .as("the search finds the only existing flush")
                 .isTrue();
         assertThat(calls(FileBasedLog.class, "writeSnapshot", "force")).isFalse();
         assertThat(calls(FileBasedLog.class, "setSnapshot", "force")).isFalse();
@@ -106,7 +108,7 @@ final class StockDisk {
         assertThat(calls(FileStorage.class, "truncateFrom", "flush")).isFalse();
         assertThat(calls(LogEntryStorage.class, "removeOld", "flush")).isFalse();
         assertThat(calls(MetadataStorage.class, "setVotedFor", "fsync")).isFalse();
-        return "in its byte code: nothing forces the snapshot, the log that replaces the longer one, or a vote";
+        return "bytecode only: snapshots, the truncated log and votes are never fsynced";
     }
 
     static String aSnapshotWithoutItsIndex(Path directory) throws Exception {
@@ -147,7 +149,7 @@ final class StockDisk {
         log = StockServer.fileLog(directory);
         assertThat(log.lastAppended()).isEqualTo(6);
         log.close();
-        return "one bit flipped: entry 4 was served as 5; another one: 4 of 10 entries were gone, and nobody was told";
+        return "after one bit flip entry 4 was read as 5; after another, 4 of 10 entries were silently lost";
     }
 
     static String droppingAPrefixCopiesTheRest(Path directory) throws Exception {
@@ -180,7 +182,7 @@ final class StockDisk {
 
         assertThat(again.lastAppended()).isEqualTo(1);
         again.close();
-        return "two opened one directory, and the second wrote over the three entries of the first";
+        return "two logs opened one directory, and the second overwrote the three entries of the first";
     }
 
     static String aCacheBesideTheLog(Path directory) throws Exception {
@@ -193,13 +195,14 @@ final class StockDisk {
 
         assertThat(cache.currentTerm()).isEqualTo(1);
         log.close();
-        return "the cache kept 1,024 entries, 10 MB here, by number alone; it says term 1 when its log says 7";
+        return "the cache is bounded only by count (1,024 entries, 10 MB here), and reports term 1 when the log "
+                + "has 7";
     }
 
     static String anInstalledSnapshotLosesTheLog(Path directory) throws Exception {
         FileBasedLog log = StockServer.fileLog(directory);
         append(log, 1, 5, 8);
-        log.reinitializeTo(20, new LogEntry(1, null)); // as a follower does that installed a snapshot
+        log.reinitializeTo(20, new LogEntry(1, null)); // as a follower does after installing a snapshot
         append(log, 21, 30, 8);
         assertThat(log.lastAppended()).isEqualTo(30);
         log.close();
@@ -208,7 +211,8 @@ final class StockDisk {
 
         assertThat(again.lastAppended()).isZero();
         again.close();
-        return "a follower that installed a snapshot of 20 and took 10 more has an empty log after its next start";
+        return "a follower that installed a snapshot at 20 and appended 10 entries has an empty log after a "
+                + "restart";
     }
 
     static String leftOverAndPartialFiles(Path directory) throws Exception {
@@ -216,7 +220,7 @@ final class StockDisk {
         append(log, 1, 50, 5000);
         log.commitIndex(30);
         byte[] all = Files.readAllBytes(entries(directory));
-        Files.write( // of a truncation that a crash ended before it was renamed
+        Files.write( // left by a truncation that crashed before the rename
                 directory.resolve("log/entries.raft.tmp"), Arrays.copyOfRange(all, 9 * (HEADER + 5000), all.length));
         log.deleteAllEntriesStartingFrom(31);
         log.truncate(20);
@@ -236,13 +240,13 @@ final class StockDisk {
         Files.write(snapshot, Arrays.copyOf(Files.readAllBytes(snapshot), 5)); // it was written in place
         assertThatThrownBy(() -> new StockServer("a", 2, StockServer.fileLog(second), "a"))
                 .isInstanceOf(IOException.class);
-        return "a left-over .tmp brought 20 entries back that had been cut; half a first snapshot: it cannot start";
+        return "a leftover .tmp file restored 20 truncated entries; a partial first snapshot prevents startup";
     }
 
     static String aCommitIndexAheadOfTheLog(Path directory) throws Exception {
         FileBasedLog log = StockServer.fileLog(directory);
         append(log, 1, 3, 8);
-        log.commitIndex(10); // its page reached the disk, the entries 4 to 10 did not
+        log.commitIndex(10); // the commit index reached the disk, but entries 4 to 10 did not
         log.close();
 
         StockServer a = new StockServer("a", 2, StockServer.fileLog(directory), "a").leads(1);
@@ -253,6 +257,6 @@ final class StockDisk {
         assertThat(a.commitIndex()).isEqualTo(10);
         assertThat(write).isNotDone();
         a.log().close();
-        return "after a power cut its commit index is 10 and its log ends at 3: its write is never answered";
+        return "after a power cut its commit index is 10 and its log ends at 3: its write never completes";
     }
 }

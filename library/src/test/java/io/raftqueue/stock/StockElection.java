@@ -12,8 +12,8 @@ import org.jgroups.protocols.raft.election.VoteResponse;
 import org.jgroups.stack.Protocol;
 
 /**
- * The engine's own ELECTION2, as it is, without its thread: {@link #vote} is one turn of it. What happens while it waits
- * for answers happens in {@link #whileVoting}; who has not answered by then is waited for no longer.
+ * Unmodified ELECTION2 without its thread: {@link #vote} runs one iteration. {@link #whileVoting} runs while it waits
+ * for responses; members that have not responded by then time out.
  */
 final class StockElection extends ELECTION2 {
     private static final Field STOP_VOTING = stopVoting();
@@ -64,7 +64,7 @@ final class StockElection extends ELECTION2 {
         return this;
     }
 
-    /** One turn of the voting thread. */
+    /** Runs one iteration of the voting thread. */
     void vote() {
         int before = voteRequests;
         runVotingProcess();
@@ -86,12 +86,12 @@ final class StockElection extends ELECTION2 {
         return isMajorityAvailable();
     }
 
-    /** A vote request arrives. */
+    /** Delivers a vote request. */
     void ask(Address by, long term) {
         up(new EmptyMessage(null).setSrc(by).putHeader(ELECTION_ID, new VoteRequest(term)));
     }
 
-    /** The votes among these messages, as they were given. */
+    /** Returns the vote responses among the messages, in order. */
     static List<VoteResponse> votesIn(List<Message> messages) {
         return messages.stream()
                 .map(m -> m.getHeader(ELECTION_ID))

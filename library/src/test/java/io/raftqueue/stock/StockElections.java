@@ -19,7 +19,7 @@ import org.jgroups.protocols.raft.LogEntries;
 import org.jgroups.protocols.raft.LogEntry;
 import org.jgroups.protocols.raft.RAFT;
 
-/** Rows E1 to E13 on the engine. Each method passes when the engine does what it must not, and says what was seen. */
+/** Reproduces rows E1 to E13 on jgroups-raft. Each method passes if the defect occurs, and describes it. */
 final class StockElections {
     private static final String[] MEMBERS = {"a", "b", "c"};
     private static final Address A = StockServer.address("a");
@@ -29,8 +29,8 @@ final class StockElections {
     private StockElections() {}
 
     /**
-     * An append of the leader a of term 1, entry 1. While its receiver's runner is between the check of its term and
-     * what follows from it, the JGroups thread handles {@code meanwhile}.
+     * Returns an append of entry 1 from a, the leader of term 1. {@code meanwhile} simulates the JGroups thread running
+     * between the receiver's term check and its handling of the entry.
      */
     private static Message append(short raftId, Runnable meanwhile) {
         LogEntries entries = new LogEntries().add(new LogEntry(1, Numbers.command(7)));
@@ -53,7 +53,7 @@ final class StockElections {
         a.sent.clear();
         c.sees(View.create(C, 2, C, B));
         c.election.startVotingThread();
-        c.createNewTerm(); // the one that a led
+        c.createNewTerm(); // the term that a led
 
         b.receive(append(a.getId(), () -> {
             c.election.whileVoting = () -> {
@@ -83,7 +83,7 @@ final class StockElections {
         assertThat(b.votedFor()).isEqualTo(C);
         assertThat(b.leader()).isEqualTo(A);
         assertThatThrownBy(() -> b.setLeaderAndTerm(C, 2)).isInstanceOf(IllegalStateException.class);
-        return "the leader of term 1 was installed as that of term 2; the true one was refused by an exception";
+        return "the leader of term 1 was installed for term 2; the real leader was rejected with an exception";
     }
 
     static String votesOfOtherTermsCount(Path directory) throws Exception {
@@ -95,7 +95,7 @@ final class StockElections {
         a.election.startVotingThread();
         c.election.startVotingThread();
 
-        a.election.whileVoting = () -> a.deliverTo(b); // b votes for a in term 1, and its answer is late
+        a.election.whileVoting = () -> a.deliverTo(b); // b votes for a in term 1, and its response is delayed
         a.election.vote();
         List<Message> late = List.copyOf(b.sent);
         b.sent.clear();
@@ -140,7 +140,7 @@ final class StockElections {
     }
 
     static String electedByAnOldMembership(Path directory) throws Exception {
-        StockServer a = new StockServer("a", MEMBERS); // has not heard that d and e came in
+        StockServer a = new StockServer("a", MEMBERS); // does not know that d and e joined
         StockServer b = new StockServer("b", MEMBERS);
         StockServer d = new StockServer("d", "a", "b", "c", "d", "e").holds(1); // acked by c, d and e
         a.sees(View.create(A, 1, A, B, d.getAddress()));
@@ -166,7 +166,7 @@ final class StockElections {
         a.sees(View.create(A, 1, A, B, C));
         assertThat(a.election.isPreVoteThreadRunning()).isTrue();
 
-        a.deliverTo(a, b); // c's question is lost
+        a.deliverTo(a, b); // the request to c is lost
         a.deliverTo(a);
         b.deliverTo(a);
         StockServer d = new StockServer("d");
@@ -176,8 +176,8 @@ final class StockElections {
                 .as("still waiting for c")
                 .isTrue();
         assertThat(a.election.isVotingThreadRunning()).isFalse();
-        assertThat(a.sent).as("asked again").isEmpty();
-        return "one of three answers of the pre-vote was lost: it waits, asks nobody again, and has no timer";
+        assertThat(a.sent).as("repeated requests").isEmpty();
+        return "one of three pre-vote responses was lost: it waits without a retry or a timeout";
     }
 
     static String whoHasAHigherTermIsLeftBehind(Path directory) throws Exception {
@@ -188,7 +188,7 @@ final class StockElections {
 
         assertThat(a.lastAppended()).isZero();
         assertThat(a.sent).isEmpty();
-        return "a message of an old term is dropped in silence: that member is never replicated to again";
+        return "a message from an old term is silently dropped: that member never receives entries again";
     }
 
     static String learnersAndStrangersAreAMajority(Path directory) throws Exception {
@@ -198,7 +198,7 @@ final class StockElections {
         a.sees(View.create(learner, 1, A, learner, stranger));
 
         assertThat(a.election.majorityIsThere()).isTrue();
-        return "with one of its three members, a learner and a stranger in view it holds that the majority is there";
+        return "a view with one of three members, a learner and a non-member counts as a majority";
     }
 
     static String anIsolatedLeaderLeadsFor40S(Path directory) throws Exception {
@@ -207,8 +207,8 @@ final class StockElections {
                     .contains("<FD_ALL3/>");
         }
         assertThat(new FD_ALL3().getTimeout()).isEqualTo(40_000);
-        return "configuration only: what notices a cut cable in the shipped raft.xml waits "
-                + new FD_ALL3().getTimeout() + " ms";
+        return "configuration only: the failure detector in the shipped raft.xml waits " + new FD_ALL3().getTimeout()
+                + " ms";
     }
 
     static String theMajorityOfBeforeTheSnapshot(Path directory) throws Exception {
@@ -220,14 +220,15 @@ final class StockElections {
 
         assertThat(a.members()).hasSize(3);
         assertThat(a.commitIndex()).isEqualTo(1);
-        return "with three members out of a snapshot it committed alone: its majority is still " + a.majority();
+        return "after restoring three members from a snapshot it committed alone: its majority is still "
+                + a.majority();
     }
 
     static String aLearnerRaisesTheTermForEver(Path directory) throws Exception {
         StockServer learner = new StockServer("learner");
         learner.sees(View.create(learner.getAddress(), 1, learner.getAddress()));
         learner.deliverTo(learner);
-        learner.deliverTo(learner); // its pre-vote, answered by itself
+        learner.deliverTo(learner); // it responds to its own pre-vote
         assertThat(learner.election.isVotingThreadRunning()).isTrue();
 
         for (int turn = 0; turn < 1000; turn++) {
@@ -240,7 +241,8 @@ final class StockElections {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         a.askedForVote(learner.getAddress(), learner.currentTerm());
         assertThat(a.isLeader()).isFalse();
-        return "a learner without members raised its term to 1,000 in 1,000 turns without a pause, and deposed a leader";
+        return "a learner without members raised its term to 1,000 in 1,000 rounds without backoff, and deposed "
+                + "a leader";
     }
 
     static String twoClustersMergeTwoLeaders(Path directory) throws Exception {
@@ -288,6 +290,7 @@ final class StockElections {
 
         assertThat(c.isLeader()).isTrue();
         assertThat(c.lastAppended()).isZero();
-        return "b came back with an empty disk and voted: c leads, and the acked write is on no member of its majority";
+        return "b restarted with an empty disk and voted: c leads, and no member of its majority has the acked "
+                + "write";
     }
 }

@@ -13,8 +13,8 @@ import org.jgroups.protocols.MFC;
 import org.jgroups.stack.Protocol;
 
 /**
- * Rows C1 to C9 on the engine, jgroups-raft 1.1.4. Each method passes when the engine does what it must not, and says
- * what was seen; when one fails, the engine was mended, and its row can go.
+ * Reproduces rows C1 to C9 on jgroups-raft 1.1.4. Each method passes if the defect occurs, and describes it. If one
+ * fails, the defect has been fixed and its row can be removed.
  */
 final class StockReplication {
     private static final String[] MEMBERS = {"a", "b", "c"};
@@ -34,13 +34,13 @@ final class StockReplication {
 
         assertThat(a.commitIndex()).isEqualTo(1);
         assertThat(write).isCompleted();
-        return "a read on a cut-off leader committed and acked its write: one copy of three";
+        return "a read on a partitioned leader committed and acked a write stored on one of three nodes";
     }
 
     static String aDeposedLeaderAppliesItsOwnTail(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).holds(1, 1);
 
-        a.append(B, 2, 0, 0, 2); // empty: the new leader's commit index, for its own other entries
+        a.append(B, 2, 0, 0, 2); // a heartbeat with the new leader's commit index, which refers to different entries
 
         assertThat(a.commitIndex()).isEqualTo(2);
         assertThat(a.termAt(2)).isEqualTo(1);
@@ -55,7 +55,7 @@ final class StockReplication {
 
         assertThat(a.termAt(2)).isEqualTo(1);
         assertThat(a.answers()).isEqualTo(1);
-        return "entry 2 of term 2 came in a batch from 1 on and was answered OK; entry 2 of term 1 stayed";
+        return "a batch from index 1 with entry 2 of term 2 was acked, but entry 2 of term 1 was kept";
     }
 
     static String oldTermsEntriesCommittedByCounting(Path directory) throws Exception {
@@ -101,7 +101,8 @@ final class StockReplication {
         assertThat(b.valueAt(1)).isEqualTo(7);
         assertThat(b.answers()).isEqualTo(2);
         a.log().close();
-        return "with its disk full it sent 7 and then 8 as entry 1, and led on; a follower keeps 7 and acks both";
+        return "with a full disk it sent both 7 and 8 as entry 1 and stayed leader; a follower keeps 7 and acks "
+                + "both";
     }
 
     static String neverCatchesUpUnderLoad(Path directory) throws Exception {
@@ -119,7 +120,7 @@ final class StockReplication {
         assertThat(a.lastAppended()).isEqualTo(1005);
         assertThat(a.resends()).isZero();
         assertThat(restarted.lastAppended()).isZero();
-        return "1,000 writes, one after the other: nothing was ever sent again, the restarted follower holds 0 of 1,005";
+        return "during 1,000 sequential writes nothing was resent: the restarted follower has 0 of 1,005 entries";
     }
 
     static String ackedByAllNotCommitted(Path directory) throws Exception {
@@ -131,7 +132,7 @@ final class StockReplication {
         Message entry = a.appends().get(0);
         a.sent.clear();
 
-        b.append(a.getAddress(), 2, 0, 0, 0); // empty, as a read or a resend is: answered OK(5)
+        b.append(a.getAddress(), 2, 0, 0, 0); // empty, like a read or a resend; the response is OK(5)
         b.deliverTo(a);
         for (StockServer follower : new StockServer[] {b, c}) {
             follower.receive(entry);
@@ -144,7 +145,8 @@ final class StockReplication {
                 .as("commit index, with the entry acked by all")
                 .isLessThan(2);
         assertThat(write).isNotDone();
-        return "all three hold the write and acked it, yet it is not committed: an early false ack used up the moment";
+        return "all three nodes stored and acked the write, but an earlier false ack keeps it from being "
+                + "committed";
     }
 
     static String oneFrozenFollowerStopsEverybody(Path directory) throws Exception {
@@ -175,8 +177,8 @@ final class StockReplication {
             Awaitility.await().until(() -> flowControl.getNumberOfBlockings() > 0 || !runner.isAlive());
             assertThat(runner.isAlive()).as("the runner is still sending").isTrue();
             assertThat(a.lastAppended()).isLessThan(20);
-            return "its one thread stood still in flow control after " + a.lastAppended()
-                    + " writes that its other follower took: no credits from the frozen one";
+            return "its only thread blocked in flow control after " + a.lastAppended()
+                    + " writes that the other follower accepted: the frozen follower returns no credits";
         } finally {
             flowControl.stop();
             flowControl.unblock();

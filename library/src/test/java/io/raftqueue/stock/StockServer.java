@@ -30,16 +30,16 @@ import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.Runner;
 
 /**
- * The engine's own RAFT, and its ELECTION2, as they are, without channel and threads: messages are handed in, and what
- * they send is kept. Its queue is filled by its own methods and emptied by its own runner's method, {@link #pump}.
+ * Unmodified RAFT and ELECTION2 without a channel or threads. Tests inject messages, and outgoing messages are
+ * recorded. {@link #pump} drains the processing queue as the runner thread would.
  */
 final class StockServer extends RAFT {
     static {
-        // As it runs in production: the engine's assertions would hide what it does there.
+        // As in production: the assertions in jgroups-raft would hide its real behavior.
         StockServer.class.getClassLoader().setPackageAssertionStatus("org.jgroups", false);
     }
 
-    /** Told when it begins to lead. */
+    /** Notified when the server becomes leader. */
     interface Listener {
         void leads(long term);
     }
@@ -54,7 +54,7 @@ final class StockServer extends RAFT {
         this(name, 1, new FairLog(), members);
     }
 
-    /** Started, by its own start, from what is in this log. Each start has an address of its own, as with JGroups. */
+    /** Starts from the given log. Each start gets a new address, as in JGroups. */
     StockServer(String name, int startedTimes, Log log, String... members) throws Exception {
         this.name = name;
         setId(RAFT_ID);
@@ -120,7 +120,7 @@ final class StockServer extends RAFT {
         return this;
     }
 
-    /** Entries of these terms, from the end of the log on, none of them committed. Their numbers are index and term. */
+    /** Appends uncommitted entries with these terms. Each value encodes its index and term. */
     StockServer holds(long... terms) {
         LogEntries entries = new LogEntries();
         for (long term : terms) {
@@ -165,18 +165,18 @@ final class StockServer extends RAFT {
         return !processing_queue.isEmpty();
     }
 
-    /** Its runner's turn: everything that waits is one batch. */
+    /** Runs one iteration of the runner, which processes the whole queue as one batch. */
     void pump() {
         if (hasWork()) {
             try {
                 processQueue();
             } catch (RuntimeException e) {
-                return; // as in its Runner
+                return; // swallowed, as the real Runner does
             }
         }
     }
 
-    /** Its runner's turn when nothing came for the resend interval. */
+    /** Runs the runner's action for an idle resend interval. */
     void idle() {
         flushCommitTable();
     }
@@ -185,7 +185,7 @@ final class StockServer extends RAFT {
         election.up(new Event(Event.VIEW_CHANGE, view));
     }
 
-    /** A message arrives: what is RAFT's waits in its queue, what is the election's is handled at once. */
+    /** Receives a message. RAFT messages are queued; election messages are handled immediately. */
     void receive(Message message) {
         if (election.concerns(message)) {
             election.up(message);
@@ -194,7 +194,7 @@ final class StockServer extends RAFT {
         }
     }
 
-    /** Hands over what it sent so far, to those of these whom it is for, and forgets it. */
+    /** Delivers the sent messages to their addressees among these receivers, and discards the rest. */
     void deliverTo(StockServer... receivers) {
         List<Message> messages = List.copyOf(sent);
         sent.clear();
@@ -236,14 +236,14 @@ final class StockServer extends RAFT {
         pump();
     }
 
-    /** How many appends it answered. */
+    /** Returns the number of append responses sent. */
     long answers() {
         return sent.stream()
                 .filter(m -> m.getHeader(RAFT_ID) instanceof AppendEntriesResponse)
                 .count();
     }
 
-    /** The appends that it sent. */
+    /** Returns the append requests sent. */
     List<Message> appends() {
         return sent.stream()
                 .filter(m -> m.getHeader(RAFT_ID) instanceof AppendEntriesRequest)
@@ -264,7 +264,7 @@ final class StockServer extends RAFT {
         return entry == null ? -1 : entry.term();
     }
 
-    /** The number at that index of its log, or -1. */
+    /** Returns the value at the log index, or -1. */
     long valueAt(long index) {
         LogEntry entry = log_impl.get(index);
         return entry == null || entry.internal()
@@ -276,7 +276,7 @@ final class StockServer extends RAFT {
         return num_resends;
     }
 
-    /** As its runner takes one. */
+    /** Takes a snapshot as the runner would. */
     void snapshotNow() throws Exception {
         takeSnapshot();
     }

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that can happen to callers, in one thread and in any order. A failure names its seed:
- * {@code -Dcallers.seed=7 -Dcallers.seeds=1} plays it alone.
+ * Simulates callers on one thread, with events in random order. A failure reports its seed; reproduce it with
+ * {@code -Dcallers.seed=7 -Dcallers.seeds=1}.
  */
 class CallersModelTest {
     private static final int FIRST = Integer.getInteger("callers.seed", 1);
@@ -20,7 +20,7 @@ class CallersModelTest {
 
     private final Logger returns = (Logger) LoggerFactory.getLogger(Returns.class);
 
-    /** Many messages are lost with their answers, as they should be. */
+    /** Suppresses the expected warnings about messages lost with their responses. */
     @BeforeEach
     void silence() {
         returns.setLevel(Level.OFF);

@@ -23,9 +23,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * What happens to the callers of one node, event by event, as a seed says: they ask, wait, give up and are served, while
- * the cluster has a leader or none, is slow, loses answers, or has a full disk. {@link #play} checks that each caller
- * ends in time and in turn, and that each message has gone to one of them.
+ * A seeded scenario for the callers of one node. They request messages, wait, cancel and are served, while the cluster
+ * loses its leader, is slow, loses responses, or has a full disk. {@link #play} checks that each call completes on time
+ * and in order, and that no message is lost or duplicated.
  */
 final class CallersStory {
     private static final int STEPS = 150;
@@ -33,7 +33,7 @@ final class CallersStory {
     private static final long HOUR = TimeUnit.HOURS.toNanos(1);
     private static final byte[] PAYLOAD = new byte[100];
 
-    /** The replica has this time to say why it did not answer; the timer of all callers may be late by the rest. */
+    /** The time that the replica has to report why it did not respond, plus slack for the callers' shared timer. */
     private static final long GRACE = 2_505 * MILLI;
 
     private final Random random;
@@ -43,17 +43,17 @@ final class CallersStory {
     private final LocalConsumers consumers;
     private final List<Runnable> readers = new ArrayList<>();
 
-    /** What callers do with their answers, when their threads come to it. */
+    /** Pending callbacks of callers whose threads are busy. */
     private final List<Runnable> handlers = new ArrayList<>();
 
     private final List<Asked> asked = new ArrayList<>();
     private final List<String> wrong = new ArrayList<>();
     private int sent;
 
-    /** Callers that put back what they got, and have not heard of it. */
+    /** The number of put-backs that have not completed. */
     private int returns;
 
-    /** How many callers of this step were told that nothing was applied, and how many ended otherwise. */
+    /** How many calls in this step failed as not applied, and how many completed otherwise. */
     private int refused;
 
     private int others;
@@ -61,7 +61,7 @@ final class CallersStory {
     private boolean closed;
     private final boolean tells;
 
-    /** What happened, if that is wanted. */
+    /** The event trace, if tracing is enabled. */
     final List<String> told = new ArrayList<>();
 
     CallersStory(int seed, boolean tells) {
@@ -79,7 +79,7 @@ final class CallersStory {
                 new FetchedBytes(memory, new HeapBudget(1L << 40).share()));
     }
 
-    /** A caller, and what became of it. */
+    /** A caller and its outcome. */
     private final class Asked {
         final int number = asked.size();
         final Asking how = random.nextInt(4) == 0 ? Asking.LEASE : Asking.TAKE;
@@ -87,7 +87,7 @@ final class CallersStory {
         final long timeout = List.of(5 * MILLI, 100 * MILLI, 5_000 * MILLI).get(random.nextInt(3));
         final long since = timer.now;
 
-        /** The newest entry in the log when it began to want an answer. */
+        /** The last log index at the time when the caller's result became due. */
         int entry = replica.committed();
 
         final Caller<List<FetchedMessage>> caller;
@@ -127,8 +127,8 @@ final class CallersStory {
                     return;
                 }
                 if (got.isEmpty()) {
-                    check(timer.now - since >= wait, this + " was told too early that there is none");
-                    check(wasEmptySince(entry), this + " was told that there is none");
+                    check(timer.now - since >= wait, this + " got an empty result too early");
+                    check(wasEmptySince(entry), this + " got an empty result from a non-empty queue");
                 }
                 for (Asked other : asked) {
                     if (!got.isEmpty() && other != this && other.number < number && other.how.equals(how)) {
@@ -140,8 +140,10 @@ final class CallersStory {
                 if (failure instanceof OverloadedException) {
                     check(
                             !failure.getMessage().contains("leader unknown"),
-                            this + " was not told that there is no leader");
-                    check(busy || memory - consumers.memory.used() < 100, this + " was told of memory");
+                            this + " got an overload error instead of a no-leader error");
+                    check(
+                            busy || memory - consumers.memory.used() < 100,
+                            this + " got an overload error although memory was free");
                 }
             }
         }
@@ -181,7 +183,7 @@ final class CallersStory {
             step();
             check(
                     refused == 0 || others + handlers.size() - busy > 0 || replica.needless() <= needless,
-                    "a take goes on for a caller who was told that nothing was applied");
+                    "a take is still in flight for a call that failed as not applied");
             assertThat(wrong).isEmpty();
         }
         if (random.nextInt(3) == 0) {
@@ -216,7 +218,7 @@ final class CallersStory {
             }
             case 3, 4 -> {
                 replica.refuses ^= true;
-                tell("refuses all:", replica.refuses);
+                tell("rejects all commands:", replica.refuses);
             }
             case 5, 6 -> {
                 replica.full ^= true;
@@ -227,7 +229,7 @@ final class CallersStory {
                 tell("has members of level", replica.formatLevel());
             }
             case 8 -> {
-                tell("answers are lost");
+                tell("responses are lost");
                 replica.lose();
             }
             case 9 -> {
@@ -262,7 +264,7 @@ final class CallersStory {
         List<Asked> there = asked.stream().filter(each -> !each.ended).toList();
         if (!there.isEmpty()) {
             Asked one = there.get(random.nextInt(there.size()));
-            tell(one, "gives up");
+            tell(one, "cancels");
             one.caller.cancel(false);
         }
     }
@@ -313,7 +315,7 @@ final class CallersStory {
         tell("time");
     }
 
-    /** All that is under way comes to its end. */
+    /** Clears all faults and completes everything in flight. */
     private void settle() {
         tell("settles");
         replica.led = true;
@@ -331,7 +333,9 @@ final class CallersStory {
                 engine(1);
                 run(readers, "reader");
                 run(handlers, "handler");
-                assertThat(replica.committed()).as("goes on for ever").isLessThan(1_000);
+                assertThat(replica.committed())
+                        .as("the log grows without bound")
+                        .isLessThan(1_000);
             }
             pass(MILLI);
         }
@@ -341,9 +345,11 @@ final class CallersStory {
         QueueFigures figures = replica.figures("orders");
         List<Asked> left = asked.stream().filter(each -> !each.ended).toList();
         if (figures != null && figures.available(false) > 0) {
-            assertThat(left).as("waits though there are messages").isEmpty();
+            assertThat(left)
+                    .as("callers waiting although messages are available")
+                    .isEmpty();
         }
-        assertThat(left).as("waits for ever").allMatch(each -> each.wait == HOUR);
+        assertThat(left).as("callers waiting past their timeout").allMatch(each -> each.wait == HOUR);
         assertThat(consumers.inFlight("orders")).isZero();
         assertThat(consumers.memory.used()).isZero();
         assertThat(returns).isZero();

@@ -9,7 +9,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A timer without a thread: its tasks run when the test lets time pass. */
+/** A timer without a thread, whose tasks run when the test advances time. */
 final class HandTimer extends ScheduledThreadPoolExecutor {
     private final class Task extends FutureTask<Void> implements ScheduledFuture<Void> {
         private final long when;
@@ -24,7 +24,7 @@ final class HandTimer extends ScheduledThreadPoolExecutor {
             try {
                 get();
             } catch (CancellationException expected) {
-                // by its own task
+                // the task cancelled itself
             } catch (InterruptedException | ExecutionException e) {
                 throw new IllegalStateException(e);
             }
@@ -58,7 +58,7 @@ final class HandTimer extends ScheduledThreadPoolExecutor {
         return scheduled;
     }
 
-    /** Lets time pass until the next task is due, but not beyond {@code end}, and runs it. False when none was due. */
+    /** Advances time to the next due task, but not beyond {@code end}, and runs it. Returns false if none was due. */
     boolean passUntil(long end) {
         Task next = waiting.peek();
         while (next != null && next.isDone()) {

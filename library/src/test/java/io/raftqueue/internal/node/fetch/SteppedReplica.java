@@ -23,11 +23,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica without threads: a command leaves this node, is applied here, and is answered, each when the test says so.
- * What it may do to a caller is what a session does: see {@link io.raftqueue.internal.replica.runtime.Replica#submit}.
+ * A replica without threads: the test triggers each command's commit, application and response. It behaves as a session
+ * may; see {@link io.raftqueue.internal.replica.runtime.Replica#submit}.
  */
 final class SteppedReplica extends LoneReplica {
-    /** A command of this node, or of another one, which nobody here waits for. */
+    /** A command from this node, or from another node, in which case no local caller awaits it. */
     static final class Call {
         Command command;
         final CompletableFuture<Result> answer = new CompletableFuture<>();
@@ -66,15 +66,15 @@ final class SteppedReplica extends LoneReplica {
     /** The ready messages after each entry that was applied here. */
     final List<Set<Long>> history = new ArrayList<>(List.of(Set.of()));
 
-    /** Messages that were purged, or taken by other members or by commands whose answers were lost. */
+    /** Messages that were purged, or taken by other members or by commands whose responses were lost. */
     final Set<Long> gone = new HashSet<>();
 
     boolean led = true;
 
-    /** It was removed from its cluster: what is new fails at once. */
+    /** Simulates removal from the cluster: new commands fail immediately. */
     boolean refuses;
 
-    /** No message can be stored, or put back. */
+    /** Simulates a full disk: messages cannot be stored or returned. */
     boolean full;
 
     SteppedReplica(LongSupplier clock) {
@@ -102,19 +102,19 @@ final class SteppedReplica extends LoneReplica {
         return read.answer;
     }
 
-    /** Another member's command is committed. */
+    /** Commits another member's command. */
     void elsewhere(Command command) {
         var call = new Call(command, clock.getAsLong() + Long.MAX_VALUE / 2, ignored -> {}); // the clock may overflow
         var unused = call.answer.thenAccept(result -> remember(result, gone));
         log.add(call);
     }
 
-    /** The number of the newest entry in the log. */
+    /** Returns the last log index. */
     int committed() {
         return history.size() - 1 + log.size();
     }
 
-    /** How many commands of this node are under way though nobody needs them any more. */
+    /** Returns the number of cancelled commands that are still in flight. */
     int needless() {
         return (int) Stream.concat(log.stream(), applied.stream())
                 .filter(call -> call.answer.isCancelled())
@@ -128,7 +128,7 @@ final class SteppedReplica extends LoneReplica {
     void commit() {
         Call next = waiting.remove();
         if (next.answer.isDone()) {
-            next.late.accept(null); // it never began
+            next.late.accept(null); // it was never proposed
         } else {
             log.add(next);
         }
@@ -146,7 +146,7 @@ final class SteppedReplica extends LoneReplica {
         }
         next.result = apply(next.command);
         if (!(next.command instanceof Command.Take)) {
-            before.removeAll(messages(StoredState.READY, StoredState.LEASED)); // left are those that a purge ended
+            before.removeAll(messages(StoredState.READY, StoredState.LEASED)); // the remaining ones were purged
             gone.addAll(before);
         }
         history.add(messages(StoredState.READY));
@@ -171,7 +171,7 @@ final class SteppedReplica extends LoneReplica {
         return applied.size();
     }
 
-    /** Large batches are answered on another thread than small ones, so not always in order. */
+    /** Completes one call. Large batches complete on a different thread than small ones, so the order may vary. */
     void answer(int which) {
         Call next = applied.remove(which);
         if (!next.answer.complete(next.result)) {
@@ -187,7 +187,7 @@ final class SteppedReplica extends LoneReplica {
         reads.remove(0).answer.complete(null);
     }
 
-    /** This member installs a snapshot that no longer has the answers to its commands. */
+    /** Simulates installing a snapshot that no longer contains the results of this member's commands. */
     void lose() {
         while (canApply()) {
             applyNext();
@@ -208,7 +208,7 @@ final class SteppedReplica extends LoneReplica {
         }
     }
 
-    /** Ends what was not answered in time. */
+    /** Fails the calls whose deadline has passed. */
     void tick() {
         long now = clock.getAsLong();
         List<Call> over = waiting.stream().filter(call -> isOver(call, now)).toList();
@@ -229,6 +229,6 @@ final class SteppedReplica extends LoneReplica {
 
     private static boolean isOver(Call call, long now) {
         boolean takes = call.command instanceof Command.Take || call.command instanceof DeliveryCommand.Lease;
-        return takes && call.deadline - now <= 0; // returns have years
+        return takes && call.deadline - now <= 0; // returns effectively have no deadline
     }
 }
