@@ -1,4 +1,4 @@
 package io.raftqueue.examples.shop;
 
-/** An order, in requests and in the queue. */
+/** An order, used as both request body and message payload. */
 record Order(String id, int cents) {}

@@ -11,7 +11,7 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Takes orders. An order that was accepted is on the disks of a majority of the instances. */
+/** Accepts orders. An accepted order is on disk on a majority of the instances. */
 @RestController
 class OrderController {
     private final RaftQueue<Order> orders;
@@ -20,7 +20,7 @@ class OrderController {
         this.orders = orders;
     }
 
-    /** The id is the key, so an order that is sent again is stored once. */
+    /** The order id is the idempotency key, so a retried order is stored once. */
     @PostMapping("/orders")
     @ResponseStatus(HttpStatus.ACCEPTED)
     void take(@RequestBody Order order) {

@@ -24,8 +24,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * The node of this instance, and what Spring Boot wants to know of it. Spring closes each bean before those that it was made of:
- * after the last request first the worker, whose running handlers finish, then the queue and the node.
+ * Configures this instance's node, health indicator and metrics. Spring closes each bean before its dependencies: after the
+ * last request it closes the worker, which lets running handlers finish, and then the queue and the node.
  */
 @Configuration(proxyBeanMethods = false)
 class QueueConfiguration {
@@ -52,7 +52,7 @@ class QueueConfiguration {
         return orders.subscribe(WorkerOptions.of(8).drain(Duration.ofSeconds(10)), handler);
     }
 
-    /** After a failure of its disk the node stops for good. Kubernetes then starts this instance again. */
+    /** A disk failure stops the node permanently. Kubernetes then restarts this instance. */
     @Bean
     NodeListener failures(ApplicationEventPublisher events) {
         return new NodeListener() {
@@ -63,7 +63,7 @@ class QueueConfiguration {
         };
     }
 
-    /** The part {@code queue} of {@code /actuator/health}. */
+    /** The {@code queue} component of {@code /actuator/health}. */
     @Bean
     HealthIndicator queueHealthIndicator(RaftNode node) {
         return () -> {
@@ -75,7 +75,7 @@ class QueueConfiguration {
         };
     }
 
-    /** With the names that the server's {@code GET /metrics} has. */
+    /** Registers metrics under the same names as the server's {@code GET /metrics}. */
     @Bean
     MeterBinder queueMetrics(RaftNode node) {
         return registry -> Metric.follow(

@@ -4,11 +4,11 @@ import java.nio.file.Path;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 
 /**
- * What {@code application.yml} says of the queue.
+ * The queue settings from {@code application.yml}.
  *
  * @param id the name of this instance
  * @param members {@code id=host:port} of all instances
- * @param sslBundle the certificates for the connections between them; null for none
+ * @param sslBundle the SSL bundle for connections between instances, or null for no TLS
  */
 @ConfigurationProperties("queue")
 record QueueProperties(String id, String[] members, Path directory, String sslBundle) {}

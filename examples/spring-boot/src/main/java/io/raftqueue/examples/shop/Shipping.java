@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.stereotype.Component;
 
-/** Ships orders, eight at a time. If this throws or the process dies, the order comes again, here or on another instance. */
+/** Ships orders, eight at a time. If the handler throws or the process dies, the order is redelivered to any instance. */
 @Component
 class Shipping implements Handler<Order> {
     private static final Logger LOG = LoggerFactory.getLogger(Shipping.class);

@@ -5,7 +5,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
 
 /**
- * Takes orders over HTTP and ships them, also those that were taken before a crash.
+ * Accepts orders over HTTP and ships them, including those accepted before a crash.
  *
  * <pre>
  * java -jar examples/spring-boot/target/shop.jar

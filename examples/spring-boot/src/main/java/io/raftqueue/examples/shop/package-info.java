@@ -1,2 +1,2 @@
-/** A service with a queue inside: each instance is a node, and any of them takes and ships orders. */
+/** A service with an embedded queue: each instance is a node, and any instance accepts and ships orders. */
 package io.raftqueue.examples.shop;

@@ -41,7 +41,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Primary;
 
-/** The service as a user has it, started once. The other instance is a plain node, because one is enough to see. */
+/** Starts the service once, as a user would. One full instance is enough, so the other member is a plain node. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ShopApplicationTest {
@@ -51,7 +51,7 @@ class ShopApplicationTest {
     private static RaftNode other;
     private static ConfigurableApplicationContext service;
 
-    /** As the service ships, but what the order "slow" needs takes until the test says so. */
+    /** Ships as the service does, but blocks on the order "slow" until the test releases it. */
     @Configuration(proxyBeanMethods = false)
     static class SlowShipping {
         final CountDownLatch begun = new CountDownLatch(1);
@@ -74,7 +74,7 @@ class ShopApplicationTest {
 
     @BeforeAll
     static void start() {
-        Awaitility.setDefaultTimeout(Duration.ofMinutes(1)); // for a machine that has much else to do
+        Awaitility.setDefaultTimeout(Duration.ofMinutes(1)); // allows for a busy machine
         String members = "node01=localhost:%d,node02=localhost:%d".formatted(FreePorts.one(), FreePorts.one());
         var authority = new TestAuthority("shop");
         Path own = authority.member("node01").writeTo(directory.resolve("node01.pem"));
