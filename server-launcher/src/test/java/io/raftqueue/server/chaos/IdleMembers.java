@@ -31,8 +31,8 @@ final class IdleMembers {
         DESCRIPTORS(128),
         THREADS(80),
         HEAP_BYTES(64L << 20),
-        SENT_BYTES_A_SECOND(20_000),
-        WRITTEN_BYTES_A_SECOND(20_000),
+        SENT_BYTES_PER_SECOND(20_000),
+        WRITTEN_BYTES_PER_SECOND(20_000),
         ENTRIES(1),
         LINES(1);
 
@@ -81,7 +81,7 @@ final class IdleMembers {
             Map<Figure, Long> figures = held(place);
             after.get(place).forEach((figure, count) -> {
                 long more = count - before.get(place).get(figure);
-                figures.put(figure, figure.name().endsWith("_A_SECOND") ? more / idleSeconds : more);
+                figures.put(figure, figure.name().endsWith("_PER_SECOND") ? more / idleSeconds : more);
             });
             log.say("  idle: " + place + " " + figures);
             figures.forEach((figure, value) -> {
@@ -148,10 +148,11 @@ final class IdleMembers {
                     Figure.LINES,
                     (long) place.process().out().size() + place.process().err().size());
             if (Files.exists(process(place))) {
-                figures.put(Figure.WRITTEN_BYTES_A_SECOND, field(process(place).resolve("io"), "write_bytes:", 1));
+                figures.put(
+                        Figure.WRITTEN_BYTES_PER_SECOND, field(process(place).resolve("io"), "write_bytes:", 1));
             }
             if (lab.canCut()) {
-                figures.put(Figure.SENT_BYTES_A_SECOND, field(process(place).resolve("net/dev"), "eth0:", 9));
+                figures.put(Figure.SENT_BYTES_PER_SECOND, field(process(place).resolve("net/dev"), "eth0:", 9));
             }
             counters.put(place, figures);
         }

@@ -259,7 +259,7 @@ final class Operator {
         Place to = cluster.freePlace().orElseThrow();
         stop(from);
         Place.rotate(List.of(from, to));
-        log.say("  " + to + " moved to " + to.raftAddress() + "");
+        log.say("  " + to + " moved to " + to.raftAddress());
         cluster.members().set(cluster.members().indexOf(from), to);
         if (to.begin().flag().startsWith("-members=")) {
             to.begin(Begin.members(cluster.members()));
