@@ -182,7 +182,9 @@ class BrowseTest {
         for (int i = 0; i < LOOKS / 10; i++) {
             List<Long> ids = queue.browse(WAITING).stream().map(Message::id).toList();
             assertThat(ids).as("look %d", i).hasSize(WAITING);
-            assertThat(ids.get(WAITING - 1) - ids.get(0)).as("no holes").isEqualTo(WAITING - 1L);
+            assertThat(ids.get(WAITING - 1) - ids.get(0))
+                    .as("no gaps in the ids")
+                    .isEqualTo(WAITING - 1L);
         }
         stop.set(true);
         others.join();
